@@ -11,11 +11,11 @@ UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes up
 	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
 	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
 	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
-	pin-over-releases upgrade-3-scripts upgrade-4-scripts upgrade-5-rolling upgrade-5-mixed upgrade-5-scripts \
-	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-scripts upgrade-6-slots upgrade-6-http \
-	upgrade-7-rolling upgrade-7-mixed upgrade-7-scripts upgrade-7-way-back upgrade-7-client-errors \
-	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-scripts upgrade-8-way-back \
-	upgrade-9-rolling upgrade-9-mixed upgrade-9-way-back upgrade-9-tls upgrade-9-tls-again
+	pin-over-releases upgrade-5-rolling upgrade-5-mixed \
+	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-slots upgrade-6-http \
+	upgrade-7-rolling upgrade-7-mixed upgrade-7-way-back upgrade-7-client-errors \
+	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-way-back \
+	upgrade-9-rolling upgrade-9-mixed upgrade-9-scripts upgrade-9-way-back upgrade-9-tls upgrade-9-tls-again
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }

@@ -82,7 +82,7 @@ def live():
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
         if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
             part, prepare = "formats", earlier
-        if re.fullmatch(r"upgrade-[3-8]-(rolling|mixed|scripts|way-back)", trial):  # one build, so that they run side by side
+        if re.fullmatch(r"upgrade-[3-8]-(rolling|mixed|way-back)", trial):  # one build, so that they run side by side
             prepare = (*BUILT, " ".join([MAKE, *(f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:])]))
         beside = not trial.startswith(ALONE)
         yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,

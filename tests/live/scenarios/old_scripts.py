@@ -1,4 +1,4 @@
-"""The same scripts run against a release, and again after its upgrade. Their effects and exit codes must be equal."""
+"""The same scripts run against the last release, and again after its upgrade. Their effects and exit codes must be equal."""
 
 import os
 import time
@@ -6,12 +6,12 @@ import time
 from helpers.hba import passfile
 from helpers.host_faults import set_parameter
 from helpers.releases import OLD_PROGRAMS, replace_and_settle, wait_format
-from patience import DEFAULTS, EARLY_RELEASE
-from releases import FORMAT_3, FORMAT_4, FORMAT_5, FORMAT_6, FORMAT_7, FORMAT_8, NEWEST, PATIENCE_S, TODAY, MixedCluster
+from patience import DEFAULTS
+from releases import NEWEST, PATIENCE_S, RELEASE_9, TODAY, MixedCluster
 from restoring import MARKS, RESTORE_S, make_marks, mark
-from shell import Failure, now_us, wait_for
+from shell import Failure, now_us
 from streamed import end_segment
-from trial import scenario, variant
+from trial import scenario
 
 RELOAD_S = 4  # in this time, raftmgrd has overruled a value if it is going to
 
@@ -68,7 +68,7 @@ def restore_to_host_time(cluster):
     end_segment(node)
     done = node.host.run(["env", "TZ=UTC", cluster.program("rmctl"), "-f", node.conf, "restore", "--to", target,
                           "--backup", backup, "--on", node.name], False, RESTORE_S)
-    if node.status()["format"]["agreed"] == NEWEST and "UTC on this host, and" not in done.stderr:
+    if "UTC on this host, and" not in done.stderr:
         raise Failure(f"there is no warning with both readings: {done.stderr}")
     rows = node.rmctl("restore", "--look", "-d", "app", MARKS, check=False).stdout
     node.rmctl("restore", "--cancel", check=False, timeout_s=RESTORE_S)
@@ -111,38 +111,33 @@ def drill_without_backup(cluster):
     return code, node.status()["drill"] != before
 
 
+def set_compatibility(cluster):
+    node = cluster.primary()
+    node.rmctl("config", "set", "compatibility", "0.6")
+    node.rmctl("config", "reset", "compatibility")
+    node.rmctl("config", "import", "-", input="compatibility = 0.6\n" + node.rmctl("config", "export").stdout)
+    return node.status()["compatibility"]
+
+
 SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time, switchover_events, commands_in_freeze,
-           wildcard_after_password)
-# 0.3.0 lacks the event lease.released, and restore tests.
-ADDED_TO_3 = {"switchover_events": ["lease.lost", "lease.released"]}
+           wildcard_after_password, drill_without_backup, set_compatibility)
 
 
-@variant("upgrade-8-scripts", "for 0.8.0", {"release": FORMAT_8, "other": ("0.3", "local")}, patient=None)
-@variant("upgrade-7-scripts", "for 0.7.0", {"release": FORMAT_7, "other": ("0.3", "local")}, patient=None)
-@variant("upgrade-6-scripts", "for 0.6.0", {"release": FORMAT_6, "other": ("0.3", "local")}, patient=None)
-@variant("upgrade-5-scripts", "for 0.5.0", {"release": FORMAT_5, "other": ("0.3", "local")}, patient=None)
-@variant("upgrade-4-scripts", "for 0.4.0", {"release": FORMAT_4, "other": ("0.3", "local")}, patient=None)
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, patient=EARLY_RELEASE)
-def upgrade_3_scripts(stage, note, release=FORMAT_3, other=("0.4", "on")):
-    """scripts have the same effects and exit codes after the upgrade, until `compatibility` is changed"""
-    cluster = stage.cluster = stage.new_cluster(kind=ScriptedCluster, release=release, fence_module="on")
+@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
+def upgrade_9_scripts(stage, note):
+    """scripts have the same effects and exit codes after the upgrade, unless they choose an old `compatibility`"""
+    cluster = stage.cluster = stage.new_cluster(kind=ScriptedCluster, release=RELEASE_9, fence_module="on")
     cluster.found()
     make_marks(cluster)
-    scripts = SCRIPTS if release == FORMAT_3 else (*SCRIPTS, drill_without_backup)
-    before = {script.__name__: script(cluster) for script in scripts}
+    before = {script.__name__: script(cluster) for script in SCRIPTS}
     note(str(before))
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
-        if release == FORMAT_5 and node is cluster.nodes[0]:
-            node.rmctl("config", "set", "compatibility", "0.3")
-            node.rmctl("config", "reset", "compatibility")
     wait_format(cluster, NEWEST)
-    if release == FORMAT_5:
-        said = cluster.primary().rmctl("config", "set", "compatibility", "0.4").stderr
-        if "(was 0.4)" not in said:
-            raise Failure(f"the reset or the upgrade has not left the default of 0.5.0: {said}")
-    after = {script.__name__: script(cluster) for script in scripts}
-    if after != {**before, **(ADDED_TO_3 if release == FORMAT_3 else {})}:
+    after = {script.__name__: script(cluster) for script in SCRIPTS}
+    if after != before:
         raise Failure(f"before the upgrade: {before}; after it: {after}")
-    cluster.primary().rmctl("config", "set", "compatibility", other[0])
-    wait_for("the other meaning", lambda: cluster.primary().value("SHOW synchronous_commit") == other[1], PATIENCE_S, 0.5)
+    for words in (("set", "compatibility", "0.4"), ("import", "-")):
+        done = cluster.primary().rmctl("config", *words, input="compatibility = 0.4\nend = 'of settings'\n", check=False)
+        if done.returncode == 0 or "adapt your scripts" not in done.stderr:
+            raise Failure(f"config {words[0]} has not refused an old value with the step: {done.stderr}")

@@ -1,4 +1,4 @@
-"""What each release has offered to the programs of its users is still there."""
+"""What the last release has offered to the programs of its users is still there."""
 
 import glob
 import os
@@ -28,10 +28,9 @@ def surface(stage, note):
     if not releases:
         raise Failure(f"{LISTS} has no list")
     found = survey(stage, TREE, set().union(*releases.values()))
-    renamed = lists.renamed(tables.read(TREE, "docs/reference/earlier-releases.md"), found)
     report = ""
     for release, listed in sorted(releases.items()):
-        gone = lists.gone(listed, found) - (renamed if release == lists.RENAMED_IN else set())
+        gone = lists.gone(listed, found)
         report += f"{release} has offered this, and it is gone:\n{lists.text(gone)}" if gone else ""
         note(f"{release}: {len(listed)} items")
     if report:

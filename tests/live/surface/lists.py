@@ -1,16 +1,12 @@
 """A surface is a set of (subject, word). In a file, each line is `subject: word word ...`."""
 
 import itertools
-import re
 import textwrap
 
 HEADING = """\
 # The public surface of {release}, written by tools/surface.sh. Never edit it: programs of users rely on each word.
 # The live test `surface` fails when today's programs lack one.
 """
-# The first release had names in its log that the upgrade notes map to today's. No later one may.
-RENAMED_IN = "02c6a0d"
-RENAMABLE = ("log", "reason")
 
 
 def read(path):
@@ -66,9 +62,3 @@ def gone(listed, found):
     def has_got_effect(subject, word):
         return subject.startswith("command ") and word + "=" in valued and (subject, word + "=") in found
     return {item for item in listed - found if not is_null_once(*item) and not has_got_effect(*item)}
-
-
-def renamed(notes, found):
-    """The old names that a table of the upgrade notes puts beside a name that exists."""
-    rows = re.findall(r"^\| `([\w.]+)` \| `([\w.]+)` \|", notes, re.M)
-    return {(subject, old) for old, new in rows for subject in RENAMABLE if (subject, new) in found}
