@@ -30,7 +30,7 @@ void work_refuse(struct work *work, const char *format, ...)
 
     TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
     const struct path line = text_of("%.*s\n", (int)strcspn(text, "\n"), text);
-    if (work->result.refusals[0] && !work->order.all_compare) /* such a daemon shows only the first one */
+    if (work->result.refusals[0] && !work->order.all_compare) /* only an upgrade lists them all */
         work_note(work, "Also: %s", text);
     if (!strstr(work->result.refusals, line.text))
         (void)text_append(work->result.refusals, sizeof work->result.refusals, line.text);

@@ -65,7 +65,7 @@ struct work_order {
     uint64_t step;   /* with the task, this tells one order from the next */
     struct change_wish wish;
     bool maker;
-    bool all_compare;            /* an upgrade: the cluster has format 4, so no node has an earlier worker */
+    bool all_compare;            /* it is an upgrade. The daemon and the worker of 0.9.0 use this field too */
     struct wal_point seal;       /* an upgrade, from MAKE on: the end of the old primary's shutdown checkpoint */
     struct made made;            /* from BUILD on */
     int32_t source;              /* BUILD */

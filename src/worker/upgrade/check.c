@@ -137,8 +137,8 @@ static int check_fence_module(struct work *work, struct err *err)
     const struct err cause = *err;
     return err_set(err, ERR_REFUSED,
                    "the fence module %s: install a raftmgr that was built with the headers of PostgreSQL %u (Debian: "
-                   "\"make pg%u deb\"), or continue without the module (%s)",
-                   cause.text, major, major, work->order.all_compare ? "--accept module" : "--force");
+                   "\"make pg%u deb\"), or continue without the module (--accept module)",
+                   cause.text, major, major);
 }
 
 /* What is left at the stop is archived while writes pause. Files that come meanwhile show how much that will be. */

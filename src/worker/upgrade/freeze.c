@@ -134,8 +134,7 @@ static bool freeze_is_wanted(const struct freeze *freeze, const struct folder *f
     const char *name = folder->name;
 
     if (within[0])
-        return (strcmp(within, "pg_replslot") != 0 || freeze->upgrade->work->order.all_compare) &&
-               !freeze_is_foreign(within, name, freeze->upgrade->places.major);
+        return !freeze_is_foreign(within, name, freeze->upgrade->places.major);
     return strcmp(name, "PG_VERSION") == 0 ||
            (kept_is_of_server(name) && freeze_is_folder(folder, within) && !strchr(name, '.'));
 }

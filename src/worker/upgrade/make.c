@@ -109,7 +109,7 @@ int upgrade_make(struct work *work, struct err *err)
     if (failed)
         return failed;
     const struct timeline timeline = work->order.seal.timeline;
-    bool keeps_timeline = work->order.all_compare && timeline.no > 1 && history_exists(upgrade.old_data, timeline);
+    bool keeps_timeline = timeline.no > 1 && history_exists(upgrade.old_data, timeline);
     host_check_settings(work);
     failed = work_verdict(work, 0, err);
     if (!failed)

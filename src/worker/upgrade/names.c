@@ -33,13 +33,11 @@ void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss,
                       const char *remedy)
 {
     struct work *work = upgrade->work;
-    bool by_force = !work->order.all_compare; /* before format 4, no loss can be accepted by its name */
 
     if (!names->text[0])
         return;
-    if (!loss_is_accepted(&work->order.wish, kind) && !(by_force && work->order.wish.force))
-        work_refuse(work, "these %s: %s; %s, or accept that (--%s%s)", loss, names->text, remedy,
-                    by_force ? "force" : "accept ", by_force ? "" : loss_name(kind));
+    if (!loss_is_accepted(&work->order.wish, kind))
+        work_refuse(work, "these %s: %s; %s, or accept that (--accept %s)", loss, names->text, remedy, loss_name(kind));
     else if (upgrade->plan.told[kind] != names->sum)
         work_note(work, "These %s: %s", loss, names->text);
     upgrade->plan.told[kind] = names->sum;

@@ -9,8 +9,7 @@ import majors
 from cluster import bindir_of_major
 from helpers.major_upgrades import needs
 from helpers.rewinds import Rewinds
-from patience import EARLY_RELEASE
-from releases import FORMAT_3, PATIENCE_S, TODAY, MixedCluster, programs_of
+from releases import FORMAT_3, PATIENCE_S, RELEASE_9, TODAY, MixedCluster, programs_of
 from shell import Failure, wait_for
 from trial import scenario
 
@@ -55,10 +54,10 @@ def check_said(cluster, cause):
     return True
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, patient=EARLY_RELEASE)
+@scenario(durability=(), root=True, long=True, bare=BARE)
 def worker_of_another_release(stage, note):
-    """the worker repeats a rewind that 0.3.0 has begun; without its worker, or with an earlier one, a daemon says so and waits"""
-    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_3)
+    """the worker repeats a rewind that 0.9.0 has begun; without its worker, or with an earlier one, a daemon says so and waits"""
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=RELEASE_9)
     programs = Rewinds(cluster)
     for node in cluster.data_nodes:
         node.settings.update(pg_bindir=programs.directory)
@@ -87,12 +86,12 @@ def worker_of_another_release(stage, note):
     note(cluster.check_rows())
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, patient=EARLY_RELEASE)
+@scenario(durability=(), root=True, long=True, bare=BARE)
 @needs(OLD, NEW)
 def worker_of_later_release(stage, note):
-    """the daemons of 0.3.0 have today's worker: they clone a node, and take the cluster to a new major version"""
+    """the daemons of 0.9.0 have today's worker: they clone a node, and take the cluster to a new major version"""
     with mock.patch.dict(os.environ, PG_BINDIR=bindir_of_major(OLD)):
-        cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_3)
+        cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=RELEASE_9)
     cluster.found()
     for node in cluster.nodes:
         put_worker(node, TODAY)
@@ -101,7 +100,7 @@ def worker_of_later_release(stage, note):
     standby = next(node for node in cluster.data_nodes if node is not primary)
     primary.rmctl("node", "reinit", standby.name, "--discard-old-data", timeout_s=PATIENCE_S)
     cluster.wait_settled(PATIENCE_S)
-    majors.upgrade(cluster, NEW, "--force")
+    majors.upgrade(cluster, NEW)
     cluster.primary().rmctl("upgrade", "--finish", timeout_s=PATIENCE_S)
     wait_for("the old data to go", lambda: not any(glob.glob(node.data + ".*") for node in cluster.data_nodes), PATIENCE_S)
     note(cluster.check_rows())
