@@ -84,7 +84,6 @@ static int init_source_take_role(struct init_source *source, const struct connin
                          "the source runs PostgreSQL %" PRIu32 ", and this host has major version %u: "
                          "install the source's version, and name its programs with --bindir",
                          origin.look.major, source->server->major);
-    origin.rights.lacks[RIGHT_SIGNAL] = false; /* only members of earlier releases need it */
     prepare_source_rights(&origin.rights, &source->script);
     return failed;
 }

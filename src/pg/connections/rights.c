@@ -86,10 +86,6 @@ static const struct right_row {
         " OR " NO_CALL("pg_show_all_file_settings()") " OR " NO_CALL("pg_hba_file_rules()"),
         "GRANT SELECT ON pg_file_settings, pg_hba_file_rules TO " ROLE
         "; GRANT EXECUTE ON FUNCTION pg_show_all_file_settings, pg_hba_file_rules TO " ROLE, NULL },
-    /* A member of an earlier release ends walsenders by it. */
-    [RIGHT_SIGNAL] = { WEIGHT_SILENT, "",
-        NO_MEMBER("pg_signal_backend"),
-        "GRANT pg_signal_backend TO " ROLE INHERITED, NULL },
     [RIGHT_SUBSCRIPTIONS] = { WEIGHT_SILENT, "",
         "NOT has_column_privilege(me.oid, 'pg_subscription', 'subsynccommit', 'SELECT')",
         "GRANT SELECT (subsynccommit) ON pg_subscription TO " ROLE, NULL },
