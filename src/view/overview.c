@@ -442,10 +442,10 @@ static void overview_note_compatibility(struct overview *overview)
     const enum compatibility value = compatibility_of(overview->cluster);
 
     if (manager_snapshot(overview->facts->manager).node->hello && compatibility_is_old(overview->cluster))
-        notes_advise(&overview->notes, PROBLEM_COMPATIBILITY_OLD, advice_anywhere("rmctl config set compatibility 0.6"),
-                     "compatibility %s is no longer supported: %s. The manual lists all changes under \"Scripts for "
-                     "earlier releases\". When you have checked yours, run",
-                     compatibility_name(value), changes[value]);
+        notes_add(&overview->notes, PROBLEM_COMPATIBILITY_OLD,
+                  "compatibility %s is no longer supported: %s. The manual lists all changes under \"Scripts for "
+                  "earlier releases\". Check yours, and run \"rmctl config set compatibility 0.6\"",
+                  compatibility_name(value), changes[value]);
 }
 
 static void overview_add_notes(struct overview *overview)

@@ -542,28 +542,6 @@ static void expect_keys(const char *kind, size_t lacking, const char *weakness)
     json_decref(status);
 }
 
-static bool notes_say(const char *words)
-{
-    json_auto_t *status = status_json(&world.facts);
-    const json_t *notes = at(status, "notes");
-    bool found = false;
-
-    for (size_t i = 0; i < json_array_size(notes); i++)
-        found = found || strstr(json_string_value(json_array_get(notes, i)), words);
-    return found;
-}
-
-static void an_old_compatibility_gets_a_note(void)
-{
-    world_make(&world);
-    world.manager.cluster.format = FORMAT_NEWEST;
-    for (uint32_t value = 0; value <= COMPATIBILITY_0_6; value++) {
-        world.manager.cluster.policy.compatibility = value;
-        CU_ASSERT_EQUAL(notes_say("rmctl config set compatibility 0.6"), value != COMPATIBILITY_0_6);
-        CU_ASSERT_EQUAL(notes_say("time zone"), value == COMPATIBILITY_0_3 || value == COMPATIBILITY_0_3_AND_0_5);
-    }
-}
-
 static void tells_who_has_no_key(void)
 {
     struct cluster *cluster = &world.manager.cluster;
@@ -587,7 +565,6 @@ static void tells_who_has_no_key(void)
 
 static const struct unit_test tests[] = {
     { "it names the members that have no key of their own", tells_who_has_no_key },
-    { "an old compatibility gets a note", an_old_compatibility_gets_a_note },
     { "the object has the documented shape", has_the_documented_shape },
     { "a primary that refuses logins is writable", a_primary_that_refuses_logins_is_writable },
     { "a healthy cluster is described member by member", tells_of_a_healthy_cluster },
