@@ -4,16 +4,6 @@
 #include "base/ip.h"
 #include "base/shell.h"
 
-bool common_values_have_format(struct request *request)
-{
-    uint32_t format = manager_snapshot(request->control->manager).cluster->format;
-
-    if (format < COMMON_FORMAT)
-        request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
-                       "this needs format %u, and the cluster still has format %" PRIu32, COMMON_FORMAT, format);
-    return format >= COMMON_FORMAT;
-}
-
 /* The address is a word of a host:port or of a connection string. */
 static bool common_values_is_in(const char *text, const struct ip *ip)
 {

@@ -4,8 +4,6 @@
 
 #include "control/request.h"
 
-/* The cluster has the format for the command SETTINGS. False: the request is refused. */
-bool common_values_have_format(struct request *request);
 /* Refuses a new value that takes an address or a port of a member. ERR_CONFIG. */
 int common_values_check(const struct request *request, const struct common_settings *common, enum common_setting which,
                         struct err *err);

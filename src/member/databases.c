@@ -52,7 +52,7 @@ void manager_list_lost_databases(const struct manager *manager, struct problems 
                      "lacks the files of database %s, so no client can connect to it on this node. Rebuild no node "
                      "that still has them",
                      manager->traits->lost_databases);
-    findings_list_problems(&manager->traits->findings, manager->cluster.format >= 2, problems);
+    findings_list_problems(&manager->traits->findings, problems);
 }
 
 /* The other nodes may have lost the same files since their last survey, so status waits for a new one from each. */
@@ -67,7 +67,6 @@ void manager_note_lost_databases(struct manager *manager)
 
 void manager_list_client_errors(const struct manager *manager, struct problems *problems)
 {
-    /* A program of format 1 would show a note as a problem. */
-    if (manager->node.pg.module.errors && manager->cluster.format >= 2)
+    if (manager->node.pg.module.errors)
         databases_list_errors(manager->node.pg.module.errors, problems);
 }

@@ -70,18 +70,16 @@ static void problems_of_differences(const struct manager *manager, struct proble
     const struct cluster *cluster = &manager->cluster;
     const struct member *self = cluster_member(cluster, manager->node.node_id);
     bool primary = cluster_is_primary(cluster, manager->node.node_id);
-    /* A program of format 1 would show a note as a problem. */
-    const struct traits *traits = cluster->format >= 2 ? manager->traits : NULL;
+    const struct traits *traits = manager->traits;
 
     if (!manager->logins || !self)
         return;
     if (manager->traits && manager->traits->known)
         ends_list_problems(&manager->traits->ends, primary, problems);
     if (manager->in_force)
-        in_force_list_problems(manager->in_force, &manager->node.pg, traits != NULL, cluster_follows(cluster),
-                               problems);
+        in_force_list_problems(manager->in_force, &manager->node.pg, cluster_follows(cluster), problems);
     if (primary && manager->traits) /* the standbys have the same roles */
-        traits_list_rights(manager->traits, traits != NULL, problems);
+        traits_list_rights(manager->traits, problems);
     if (traits)
         traits_list_own(traits, primary && manager->node.pg.state == PG_PRIMARY,
                         cluster->policy.durability != DURABILITY_ASYNC, module_is_current(&manager->node.pg.module),
@@ -138,7 +136,6 @@ static void problems_of_sources(const struct manager *manager, struct problems *
 
     for (uint32_t source = 0; source < SOURCE_COUNT; source++)
         if (manager->problems[source][0] &&
-            (problem_row(names[source])->severity != SEVERITY_NOTE || manager->cluster.format >= 2) &&
             !((source == SOURCE_ACTION || source == SOURCE_SCHEMA) && problems_are_explained(manager)) &&
             !(source == SOURCE_POOLER && manager->node.service.report.hindered & HINDERED(POOLER)))
             problems_add(problems,
@@ -352,9 +349,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const char *node_name = self ? self->name : manager->config.self.name;
 
     problems->count = problems->unlisted = 0;
-    /* Reports lost commits even when the log has KEEP, because another member may not have applied that yet. Members
-     * before format 7 would show the problem twice. */
-    if (confirmed_are_missed(&manager->node) && self && (manager->cluster.format >= 7 || !member_keeps_commits(self)))
+    /* Reports lost commits even when the log has KEEP, because another member may not have applied that yet. */
+    if (confirmed_are_missed(&manager->node) && self)
         problems_add(problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);
     keeping_list_problems(&manager->node, &manager->cluster, problems);
     manager_list_distrust(manager, problems);
@@ -408,7 +404,7 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else if (pg->problem[0] && !pg->commit_refused && !(pg->hung && pg->state == PG_PRIMARY) &&
              !problems_are_explained(manager))
         problems_add(problems, PROBLEM_SERVER_ERROR, "%s", pg->problem);
-    if (pg->login_ms != 0 && manager->cluster.format >= 2)
+    if (pg->login_ms != 0)
         problems_add(problems, PROBLEM_OWN_LOGIN_SLOW,
                      "raftmgrd's login takes %" PRIu32 " s: check the name service (log_hostname), LDAP and the load",
                      pg->login_ms / 1000);

@@ -7,7 +7,6 @@
  */
 #include "member/parts.h"
 
-#define WATCHED_FORMAT 7 /* members of earlier formats cannot say that somebody looks */
 #define WATCHED_US INT64_C(5000000)
 #define CATCH_UP_US INT64_C(900000) /* below the shortest time limit of a monitoring probe */
 
@@ -37,5 +36,5 @@ bool manager_is_watched(const struct manager *manager, int64_t now_us)
         if (report && (report->watched || report->service.hindered != 0))
             return true;
     }
-    return cluster->format < WATCHED_FORMAT || now_us < manager->watched_until_us;
+    return now_us < manager->watched_until_us;
 }

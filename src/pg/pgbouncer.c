@@ -54,7 +54,6 @@ struct pgbouncer {
     struct pgbouncer_kill kill;
     enum pooler_task task;
     char wanted[PATH_SIZE]; /* the configuration file that the task loads; "": none */
-    bool trusts_mark;       /* a settled mark means that a pause is an operator's */
     bool awaits_pause;      /* the PAUSE of an earlier mark may still arrive */
     bool awaits_kill;       /* that mark is a KILL's: a database may be paused, now or later */
     bool killing;           /* server_login_retry is KILLING */
@@ -165,10 +164,9 @@ static const char *pgbouncer_pausing_mark(const struct pgbouncer *bouncer)
 /* The commands that lead it to the primary. They depend on the mark that it has. */
 static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
 {
-    bool resumes = !bouncer->trusts_mark || bouncer->mark != POOLER_MARK_SETTLED;
+    bool resumes = bouncer->mark != POOLER_MARK_SETTLED; /* otherwise a pause is an operator's */
     const char *set_mark = resumes ? pgbouncer_pausing_mark(bouncer) : SET_SETTLED;
-    /* A release without marks would not end the pause of a KILL. */
-    bool may_kill = bouncer->trusts_mark && bouncer->wanted[0] && strcmp(bouncer->wanted, bouncer->config) != 0;
+    bool may_kill = bouncer->wanted[0] && strcmp(bouncer->wanted, bouncer->config) != 0;
     char set[COMMAND_SIZE];
 
     if (may_kill || bouncer->awaits_kill)
@@ -385,12 +383,11 @@ void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms)
     pgbouncer_run(bouncer, POOLER_PAUSE, "SHOW CONFIG");
 }
 
-void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, const char *primary, bool trust_mark)
+void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, const char *primary)
 {
     if (conninfo_read(primary, &bouncer->primary, NULL) < 0)
         bouncer->primary = (struct conninfo_facts){ 0 };
     (void)text_copy(bouncer->wanted, sizeof bouncer->wanted, config);
-    bouncer->trusts_mark = trust_mark;
     pgbouncer_run(bouncer, POOLER_LEAD, "SHOW CONFIG");
 }
 

@@ -44,9 +44,9 @@ void pgbouncer_check(struct pgbouncer *bouncer);
 /* Clients that begin a transaction wait from now on. Ends when all transactions have ended. */
 void pgbouncer_pause(struct pgbouncer *bouncer, int64_t timeout_ms);
 /* Loads this configuration file ("": connects anew with the present one), and lets the clients go on. It does so also
- * if the file cannot be loaded. primary: the connection string of the server to which that leads. trust_mark: a pause
+ * if the file cannot be loaded. primary: the connection string of the server to which that leads. A pause
  * that the mark shows to be an operator's is left alone, and databases that wait for their former server are killed. */
-void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, const char *primary, bool trust_mark);
+void pgbouncer_lead(struct pgbouncer *bouncer, const char *config, const char *primary);
 /* Ends a pause, and then settles the mark. settle: also if there is no pause. */
 void pgbouncer_resume(struct pgbouncer *bouncer, bool settle);
 /* Gives it the operator's server_login_retry back. Its mark stays settled. */

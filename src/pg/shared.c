@@ -180,7 +180,7 @@ int pg_try_parameter(struct pg *pg, const struct shared_parameters *agreed, cons
             if (*value++ == '0')
                 (void)shared_set(rows, rule.name, NULL);
     } else if (!shared_set(rows, row->name, value[0] || !rules ? value : NULL)) {
-        return err_set(err, ERR_REFUSED, "%s", shared_describe_room(SHARED_ROOM_FORMAT));
+        return err_set(err, ERR_REFUSED, "%s", SHARED_ROOM_TEXT);
     }
     return pg_try_rows(pg, rows, rules, err);
 }

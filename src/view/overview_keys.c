@@ -7,9 +7,6 @@
 
 static const char *keys_find_remedy(const struct overview *overview)
 {
-    if (overview->cluster->format < command_since(COMMAND_KEY))
-        return "This weakness disappears in format 2: upgrade all hosts, and run \"rmctl config set " FORMAT_MAX_SETTING
-               " none\"";
     if (overview->keys.certificates)
         return "Give each a certificate with its node_name, and run \"systemctl reload raftmgrd\" there";
     return "A member records its own key as soon as its raftmgrd runs: start that, or run \"rmctl member remove NODE\"";
@@ -21,8 +18,7 @@ static void keys_note_trust(struct overview *overview, const struct member *witn
     const struct cluster *cluster = overview->cluster;
     const struct member *host = cluster_member(cluster, overview->facts->settings->node_id);
 
-    if (!trust_is_held(witness) || !witness->registered || trust_is_chosen(cluster, witness) ||
-        cluster->format < command_since(COMMAND_DISTRUST))
+    if (!trust_is_held(witness) || !witness->registered || trust_is_chosen(cluster, witness))
         return;
     for (uint32_t i = 0; i < overview->member_count && (!host || host->kind != NODE_DATA); i++)
         if (overview->members[i].report)

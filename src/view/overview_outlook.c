@@ -203,7 +203,7 @@ static void say_ways_out(struct notes *list, const struct status_facts *facts, c
                       "if %s was detached, and its PostgreSQL keeps running, run \"rmctl detach\" on each other node",
                       from->name);
     }
-    if (!has_data && cluster->format >= 3 && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
+    if (!has_data && !change_is_open(&cluster->change) && !overview_change_pauses(cluster))
         say_restore(list, facts);
     if (say_last_resort(list, facts))
         return;

@@ -224,7 +224,7 @@ static int64_t step_promote(struct host *host)
         if (world->now_us < server->hung_until_us)
             return 50 * MS;
         check_promote(host, &act->action);
-        if (act->action.consecutive && act_finds_taken(host)) {
+        if (act_finds_taken(host)) {
             act->result.taken = act->action.timeline;
             return DONE;
         }
@@ -237,7 +237,7 @@ static int64_t step_promote(struct host *host)
         bool may_bridge = server->wal.end < act->action.bridge_below.at;
         world->archives.unbridged = world->archives.unbridged || !may_bridge;
         server->bridged =
-            act->action.consecutive && may_bridge && world->plant != PLANT_NO_BRIDGE &&
+            may_bridge && world->plant != PLANT_NO_BRIDGE &&
             history_may_bridge((struct timeline){ wal_timeline(world, server->wal) }, act->action.timeline);
         for (uint32_t timeline = 2; timeline < act->action.timeline.no; timeline++)
             if (world->plant != PLANT_NO_PLACEHOLDERS)

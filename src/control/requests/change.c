@@ -146,10 +146,6 @@ static bool change_read_wish(struct request *request, const struct status_facts 
             request_refuse(request, ERR_USAGE, NULL, "%" PRId32 " is not a major version of PostgreSQL", task->major);
         else if (losses_read(task->accept, &wish->accepted, &err) < 0)
             request_fail(request, &err, NULL);
-        else if (wish->accepted != 0 && cluster->format < 4)
-            request_refuse(request, ERR_REFUSED,
-                           "upgrade raftmgr on all hosts first: \"rmctl status\" shows what is left",
-                           "--accept needs format 4, and the cluster still has format %" PRIu32, cluster->format);
         return request->open;
     }
     const struct member *named = task->node_name[0] ? request_find_node(request, task->node_name) : NULL;
@@ -167,16 +163,13 @@ static bool change_read_wish(struct request *request, const struct status_facts 
         wanted->maker = named ? named->node_id : change_choose_driller(&sight, facts->settings->node_id);
         wish->drill = true;
         wish->amcheck = task->amcheck;
-        if (cluster->format < 4)
-            request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
-                           "a restore test needs format 4, and the cluster still has format %" PRIu32, cluster->format);
         return request->open;
     }
     /* A source that has failed is not kept. The maker knows of which backup its copy is. */
     wish->from_delayed = task->from_delayed || (again && cluster->change.wish.from_delayed && !task->backup[0] &&
                                                 maker && maker->part.work != PART_FAILED);
     wish->timeline.no = (uint32_t)task->timeline;
-    wish->dry_run = task->dry_run && task->name_backup && cluster->format >= 4 && !change_is_open(&cluster->change);
+    wish->dry_run = task->dry_run && task->name_backup && !change_is_open(&cluster->change);
     return change_read_target(request, facts, wish);
 }
 

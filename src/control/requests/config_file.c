@@ -328,8 +328,6 @@ static void import_propose(struct request *request)
         import_answer(request);
         return;
     }
-    if (!common_values_have_format(request))
-        return;
     config_write(config_cluster(request), false, &now);
     (void)text_copy(import->command.settings.change, TEXT_SIZE, "the settings are imported from a file");
     request_wait(request, "the change to be committed");

@@ -127,7 +127,7 @@ static bool config_set_begin_common(struct request *request, enum common_setting
                      set->old[0] ? set->old : "(not set)", value[0] ? value : "(not set)");
     for (char *at = strchr(settings->change, '\n'); at; at = strchr(at, '\n'))
         *at = ',';
-    return common_values_have_format(request);
+    return true;
 }
 
 static void config_set_common(struct request *request, enum common_setting which)

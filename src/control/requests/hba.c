@@ -61,14 +61,10 @@ static void hba_begin(struct request *request, const struct cluster *cluster)
         return;
     }
     bool kept = shared_find_rule(&cluster->shared, &set->row);
-    if (set->remove && !kept)
+    if (set->remove && !kept) {
         (void)hba_tell_equal_lines(request, set->row.value, false);
-    if (cluster->format < SHARED_RULES_FORMAT)
-        request_refuse(request, ERR_REFUSED, "\"rmctl status\" shows what the upgrade waits for",
-                       "rules for all nodes need format %u, and the cluster has format %" PRIu32, SHARED_RULES_FORMAT,
-                       cluster->format);
-    else if (set->remove && !kept)
         request_refuse(request, ERR_NOT_FOUND, "\"rmctl hba list\" shows the rules", "the cluster has no such rule");
+    }
     set->changes = set->remove == kept;
     set->version = cluster->shared.version;
     set->step = set->changes ? HBA_TRY : HBA_PROPOSE;

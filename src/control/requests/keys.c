@@ -40,8 +40,6 @@ static bool keys_are_used(struct request *request)
     }
     if (!request_knows_cluster(request))
         return false;
-    if (keys_cluster(request)->format < command_since(COMMAND_KEY))
-        return request_try(request, &(struct command){ .kind = COMMAND_KEY }); /* refuses */
     for (uint32_t i = 0; i < keys_cluster(request)->member_count; i++) {
         const struct member *member = &keys_cluster(request)->members[i];
         if (!key_is_set(&member->keys.key)) {
@@ -146,10 +144,7 @@ static bool member_invite_begin(struct request *request)
                        "node \"%s\" stays untrusted as long as it is a member", replaced->name);
         return false;
     }
-    if (task->untrusted && keys_cluster(request)->format < command_since(COMMAND_DISTRUST))
-        return request_try(request, &(struct command){ .kind = COMMAND_DISTRUST }); /* refuses */
-    task->untrusted |= witness && !task->trusted && !trust_is_chosen(keys_cluster(request), replaced) &&
-                       keys_cluster(request)->format >= command_since(COMMAND_DISTRUST);
+    task->untrusted |= witness && !task->trusted && !trust_is_chosen(keys_cluster(request), replaced);
     task->wanted.permit = (struct permit){ .once = task->once || replaced || task->untrusted,
                                            .untrusted = task->untrusted,
                                            .witness = task->witness || witness,

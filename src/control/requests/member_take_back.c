@@ -34,10 +34,7 @@ static void take_back_ask(struct request *request, const char *list, uint64_t ve
     char code[CONFIRM_SIZE];
 
     confirm_text(confirm_add(CONFIRM_BEGIN, version), code);
-    if (!list[0] && manager_snapshot(request->control->manager).cluster->format < command_since(COMMAND_TAKE_BACK)) {
-        request_refuse(request, ERR_REFUSED, "on each host that has returned, status reports what lets it join",
-                       "this needs format 4, and the cluster still has an older one");
-    } else if (!list[0]) {
+    if (!list[0]) {
         request_answer(request, json_pack("{s:b, s:n}", "taken", 0, "confirm"));
     } else if (!task->confirm[0] || task->dry_run) {
         for (const char *line = list, *end; (end = strchr(line, '\n')) != NULL; line = end + 1)

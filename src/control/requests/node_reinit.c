@@ -228,14 +228,6 @@ static void reinit_step(struct request *request, enum reinit_task kind)
         request_refuse_node(request, task->node_name);
         return;
     }
-    if (cluster->format < command_since(COMMAND_REINIT)) {
-        request_refuse(request, ERR_REFUSED,
-                       kind == REINIT_CLEANUP ? "run \"rmctl node cleanup --force\" on that node"
-                                              : "finish the upgrade. Or stop raftmgrd on that node, run \"rmctl "
-                                                "standby clone --force -c -h PRIMARY\" there, and start it",
-                       "this needs format 3, and the cluster still has format %" PRIu32, cluster->format);
-        return;
-    }
     if (task->recall) {
         const struct problem *loss = reinit_find_loss(request, member, kind);
         if (loss && strcmp(loss->text, member->reinit.failure) == 0)

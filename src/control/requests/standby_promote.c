@@ -125,7 +125,7 @@ static bool promote_confirm_start(struct request *request, const struct sight *s
 }
 
 /* command: the REPLACE or NOMINATE that is due; NULL: the failover only needs time. */
-static void promote_advance(struct request *request, const struct cluster *cluster, struct command *command)
+static void promote_advance(struct request *request, struct command *command)
 {
     struct standby_promote *task = request->task;
     bool begins = command && command->kind == COMMAND_REPLACE;
@@ -142,10 +142,7 @@ static void promote_advance(struct request *request, const struct cluster *clust
     } else if (!task->joined) {
         request_wait(request, "the failover to begin");
         (void)text_copy(request->helps, sizeof request->helps,
-                        cluster->format < command_since(COMMAND_REPLACE)
-                            ? "this command can begin a failover only after the cluster has been upgraded to format 5. "
-                              "Until then, stop raftmgrd and PostgreSQL on the primary first"
-                            : "the primary may still have its lease and accept writes: look at \"rmctl status\" there");
+                        "the primary may still have its lease and accept writes: look at \"rmctl status\" there");
     }
 }
 
@@ -183,7 +180,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
     status_plan(facts, &plan);
     request->helps[0] = '\0';
     request_wait(request, "the failover: %s", why_text(plan.why));
-    if (task->joined || (status_fresh(facts, primary) && cluster->format >= command_since(COMMAND_REPLACE)))
+    if (task->joined || status_fresh(facts, primary))
         request_allow_time(request);
     enum replace_step step = replace_next_step(&sight, &plan, self, &command);
     if (step == REPLACE_PROPOSE && !promote_confirm_start(request, &sight, self))
@@ -191,7 +188,7 @@ static void promote_by_majority(struct request *request, const struct status_fac
     switch (step) {
     case REPLACE_PROPOSE:
     case REPLACE_WAIT:
-        promote_advance(request, cluster, step == REPLACE_PROPOSE ? &command : NULL);
+        promote_advance(request, step == REPLACE_PROPOSE ? &command : NULL);
         break;
     case REPLACE_CONFIRM:
         promote_accept_loss(request);
@@ -276,10 +273,7 @@ static bool promote_may_go_on(struct request *request, const struct survivor *su
 static void promote_tell_present(struct request *request, const struct survivor *survivor, const struct member *member,
                                  const struct report *report)
 {
-    const char *then =
-        survivor->cluster->format < 4
-            ? "but the cluster's format is too old for it to stay: it stops, and needs this release to be taken back"
-            : "but is not registered or has no data: it stops, and has to be taken back";
+    const char *then = "but is not registered or has no data: it stops, and has to be taken back";
 
     for (uint32_t i = 0; i < survivor->stays.count; i++)
         if (survivor->stays.raft_ids[i] == member->raft_id)

@@ -102,26 +102,6 @@ static enum verdict judge_data(const struct cluster *cluster, const struct asses
     return directory_is(report->directory, member->directory) ? VERDICT_READY : VERDICT_DIRECTORY;
 }
 
-/*
- * Up to 0.3.0, a standby that waits for the rest of a torn record reports the timeline that it has only asked for
- * (G3.15). Its replay then stands where that timeline begins. Only a pause or a delay holds a real one back. A delayed
- * standby is never elected, so too high a rank of it loses nothing.
- */
-static void assess_correct_fence(const struct member *member, const struct report *report, struct fence_report *fence)
-{
-    const struct history *history = &report->history;
-
-    if (member->replication.apply_delay_ms != 0)
-        return;
-    if (report->release.format_max >= 4 || !fence->data || report->pg_state != PG_STANDBY || report->pg_from_files ||
-        fence->timeline.no != report->timeline.no || problems_find(&report->problems, PROBLEM_KIND_REPLAY_PAUSED) ||
-        history->count == 0 || lsn_cmp(history->rows[history->count - 1].end, report->replayed) != 0)
-        return;
-    fence->end = report->replayed;
-    for (uint32_t i = history->count; i > 0 && lsn_cmp(history->rows[i - 1].end, fence->end) == 0; i--)
-        fence->timeline = history->rows[i - 1].timeline;
-}
-
 static void assess_member(const struct cluster *cluster, const struct member *member, const struct peer_report *peer,
                           struct assessed *row)
 {
@@ -129,10 +109,8 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     if (peer->report && assess_is_of(peer->report, member))
         row->last = peer->report;
     row->report = assess_current(cluster, member, peer);
-    if (row->report) {
+    if (row->report)
         row->fence = row->report->fence;
-        assess_correct_fence(member, row->report, &row->fence);
-    }
     row->detached_us = peer->detached_us;
     row->unseen_us = peer->unseen_us;
     row->unfit_us = peer->unfit_us;

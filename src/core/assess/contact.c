@@ -29,7 +29,7 @@ static void contact_judge_storing(struct contact *contact, uint64_t stored, uint
         contact->unstored = true;
 }
 
-/* The applied versions are compared too, because a leader of an earlier release does not report what is stored. */
+/* The applied versions are compared too, because only a leader that is heard can say what is stored. */
 static void contact_observe_logs(struct contacts *contacts, const struct cluster *cluster,
                                  const struct log_progress *log, struct peer_report peers[MEMBERS_MAX], int64_t now_us)
 {

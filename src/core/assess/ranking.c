@@ -6,7 +6,6 @@
 #include "core/wal/wal_held.h"
 
 #define REPLAY_STEP_BYTES (16u << 20) /* less than this is replayed in a moment */
-#define ANSWERS_FORMAT 7              /* a standby of an earlier release reports only the answers that are bad */
 
 /* The WAL that this member reported is the cluster's own. Its history comes from a separate status query, which may be
  * newer, so the history counts only if it is of the same timeline. */
@@ -425,8 +424,7 @@ uint32_t ranking_lacks_answer(const struct cluster *cluster, const struct assess
     const struct assessed *most = assessment_member(assessment, ranking->furthest);
     uint32_t lacking = 0;
 
-    if (!most || most->primary || most->report->comparison.watched ||
-        most->report->release.format_max < ANSWERS_FORMAT || cluster->operation.overrides.accepted)
+    if (!most || most->primary || most->report->comparison.watched || cluster->operation.overrides.accepted)
         return 0;
     for (const struct assessed *row = assessment->members; row < assessment->members + assessment->count; row++) {
         const enum verdict verdict = judge_report(cluster, row, cluster->token);

@@ -2,7 +2,6 @@
 #include "core/assess/slot_outlook.h"
 
 #define NATIVE_VERSION 170000
-#define OVERDUE_FORMAT 7 /* a standby of an earlier release never says that a copy takes too long */
 
 const char *slot_state_name(enum slot_state state)
 {
@@ -19,7 +18,7 @@ static const struct reported_slot *slot_outlook_find_copy(const struct report *s
     return copy && copy->failover ? copy : NULL;
 }
 
-/* Returns whether the standby's report would show a copy. That of an earlier release has room for only a few slots. */
+/* Returns whether the standby's report would show a copy. Its list of slots may be cut short. */
 static bool slot_outlook_is_told(const struct report *standby, const char *name)
 {
     return slots_find_reported(&standby->wal, name) || slots_report_lacks(&standby->wal, name);
@@ -29,9 +28,9 @@ static bool slot_outlook_is_told(const struct report *standby, const char *name)
 static bool slot_outlook_is_coming(const struct report *primary, const struct report *standby,
                                    const struct reported_slot *slot)
 {
-    return slot->failover && slot->consumed && standby->release.format_max >= OVERDUE_FORMAT && standby->wal.listed &&
-           slot_outlook_is_told(standby, slot->name) && !slot_outlook_find_copy(standby, slot->name) &&
-           !standby->wal.copies_overdue && standby->receiver_streaming && standby->upstream == primary->node_id &&
+    return slot->failover && slot->consumed && standby->wal.listed && slot_outlook_is_told(standby, slot->name) &&
+           !slot_outlook_find_copy(standby, slot->name) && !standby->wal.copies_overdue &&
+           standby->receiver_streaming && standby->upstream == primary->node_id &&
            !problems_named(&standby->problems, PROBLEM_WAL_LEVEL_DIFFERS);
 }
 

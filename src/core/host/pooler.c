@@ -34,7 +34,7 @@ void pooler_find_role(const struct cluster *cluster, int32_t node_id, uint64_t p
     const struct member *member = cluster_member(cluster, primary->node_id);
     bool own = primary->node_id == node_id;
 
-    *ret_role = (struct pooler_role){ .pause_for = pause_for, .all_mark = cluster->format >= 2 };
+    *ret_role = (struct pooler_role){ .pause_for = pause_for };
     if (!member || cluster->operation.kind != OPERATION_NONE || primary->phase != PRIMARY_ACTIVE || pause_for != 0 ||
         (own && !serves))
         return;

@@ -43,7 +43,6 @@ struct pooler_role {
     struct token lead_under; /* the token of the primary that accepts writes; 0: none does */
     int32_t primary;         /* that primary's node id */
     bool own;                /* it is this node */
-    bool all_mark;           /* no member runs a release that pauses without a mark */
     char config[PATH_SIZE];  /* the file with which a PgBouncer leads to it; "": the file need not change */
 };
 

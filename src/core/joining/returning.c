@@ -39,8 +39,8 @@ enum returning_verdict returning_judge(const struct cluster *cluster, const stru
     const struct left_node *row = left_find(&cluster->left, join->node_id);
     enum left_state state = row ? row->state : LEFT_AWAY;
 
-    if (cluster->format < command_since(COMMAND_RETURN) || cluster->operation.kind != OPERATION_NONE || !primary ||
-        primary->pg_state != PG_PRIMARY || primary->timeline.no != cluster->primary.timeline.no)
+    if (cluster->operation.kind != OPERATION_NONE || !primary || primary->pg_state != PG_PRIMARY ||
+        primary->timeline.no != cluster->primary.timeline.no)
         return RETURNING_LATER;
     const struct left_wal wal =
         join->kind == NODE_DATA ? returning_compare(returning, primary) : (struct left_wal){ 0 };

@@ -20,7 +20,7 @@ struct returning {
 
 enum returning_verdict {
     RETURNING_ADMIT,
-    RETURNING_LATER, /* there is no primary to compare it with, or the log has an older format */
+    RETURNING_LATER, /* there is no primary to compare it with */
     RETURNING_NEWS,  /* it needs an operator, and the log has to learn that */
     RETURNING_WAITS, /* for an operator */
 };

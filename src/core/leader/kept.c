@@ -15,14 +15,13 @@ static bool kept_is_healthy(const struct assessed *row)
 
 /*
  * The standby hears the primary's daemon, but no member gets an answer from its PostgreSQL. Members knock while the
- * primary reports DOUBT_UNVISITED, except those of releases before format 5.
+ * primary reports DOUBT_UNVISITED.
  */
 static bool kept_is_shut_out(const struct leader_turn *turn, const struct assessed *row)
 {
     const struct report *report = row->report;
 
-    return report->release.format_max >= 5 && report->primary_seen_us >= 0 &&
-           report->primary_seen_us <= leader_failure_us(turn) / 2 &&
+    return report->primary_seen_us >= 0 && report->primary_seen_us <= leader_failure_us(turn) / 2 &&
            turn->now_us - turn->view->silence.answered_at_us > leader_failure_us(turn);
 }
 

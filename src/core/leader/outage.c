@@ -7,8 +7,6 @@
 #define AWAY_US INT64_C(5000000)
 #define STANDSTILL_US INT64_C(2000000)   /* a daemon has a turn each second */
 #define STALL_MARGIN_US INT64_C(1000000) /* that service_find_stall() adds to failure_timeout */
-#define STATUS_AGE_US INT64_C(100000)    /* a report shows the server as it was up to so long before */
-#define PREPARES_FORMAT 7
 
 const struct outage_step_row outage_steps[OUTAGE_STEPS] = {
     [OUTAGE_DETECT] = { "detect", "from the last heartbeat of a healthy primary until the failover began" },
@@ -61,14 +59,6 @@ static enum outage_step outage_find_step(const struct outage *outage, const stru
         return in_progress || (current && primary->acting == ACT_STOP && !primary->prepares_stop) ? OUTAGE_STOP
                                                                                                   : OUTAGE_STEPS;
     return !in_progress || (current && outage_commits_are_confirmed(cluster, primary)) ? OUTAGE_STEPS : OUTAGE_CONFIRM;
-}
-
-/* A planned stop begins with steps during which clients still commit. Earlier formats do not report their end. */
-static bool outage_still_serves(const struct cluster *cluster, const struct report *primary)
-{
-    return cluster->operation.kind == OPERATION_SWITCHOVER && primary &&
-           primary->release.format_max < PREPARES_FORMAT && primary->acting == ACT_STOP &&
-           primary->pg_state == PG_PRIMARY && primary->pg_answering && !primary->pg_from_files;
 }
 
 /* Notes the newest sign of a healthy primary that any voter has reported. */
@@ -139,8 +129,6 @@ bool outage_observe(struct outage *outage, const struct cluster *cluster, const 
         return false;
     }
     outage->step_us[outage->step] += now_us - outage->counted_to_us;
-    if (outage_still_serves(cluster, primary) && outage->step_us[OUTAGE_STOP] > STATUS_AGE_US)
-        outage->step_us[OUTAGE_STOP] = STATUS_AGE_US;
     outage->step = step;
     outage->counted_to_us = step == OUTAGE_STEPS ? 0 : now_us;
     if (step == OUTAGE_STEPS)

@@ -21,7 +21,7 @@ bool lease_may_be_advanced(const struct cluster *cluster, int32_t node_id)
 {
     const struct member *member = cluster_member(cluster, node_id);
 
-    return cluster->format >= 5 && cluster_fenced(cluster) && cluster->operation.kind == OPERATION_FAILOVER && member &&
+    return cluster_fenced(cluster) && cluster->operation.kind == OPERATION_FAILOVER && member &&
            member->kind == NODE_DATA && node_id != cluster->primary.node_id;
 }
 

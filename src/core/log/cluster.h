@@ -145,4 +145,16 @@ const struct requirement *cluster_requirement(const struct cluster *cluster);
 /* Durability is async, and no other requirement is in force any more: the lag limit applies (R33). */
 bool cluster_is_async(const struct cluster *cluster);
 
+/* The two things that other folders need to know of a state's format. How many logical slots its list can hold: */
+static inline uint32_t cluster_slot_capacity(const struct cluster *cluster)
+{
+    return slot_list_capacity(cluster->format);
+}
+
+/* The daemons that wrote it left a note when they applied a pause (unguarded.h). Before format 3 they left none. */
+static inline bool cluster_has_pause_notes(const struct cluster *cluster)
+{
+    return cluster->format >= 3;
+}
+
 #endif

@@ -19,6 +19,8 @@
 
 #define FORMAT_OLDEST 1u /* that this program reads and writes */
 #define FORMAT_NEWEST 8u
+#define SHARED_RULES_FORMAT 2u /* from here on, the shared parameters hold rules of pg_hba.conf */
+#define SHARED_ROOM_FORMAT 4u  /* and may be longer than SHARED_TEXT_SIZE_OLD */
 /*
  * Format 8 only makes room for more logical slots. A cluster stays at format 7 until it needs that room, so that its
  * hosts can still go back to the release before.

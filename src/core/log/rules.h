@@ -117,6 +117,10 @@ void rules_change_disturb(struct cluster *cluster, const struct command *command
 enum apply_result rules_generation_commit(struct cluster *cluster, const struct command *command, char *reason);
 enum apply_result rules_generation_finish(struct cluster *cluster, const struct command *command, char *reason);
 
+/* rules_parameters.c: the shared parameters are within the limits of the state's format; and these, for a refusal. */
+[[nodiscard]] bool rules_shared_fit(const struct cluster *cluster);
+const char *rules_shared_room(const struct cluster *cluster);
+
 /* rules_slots.c: notes that consumers of logical slots may be ahead of the next primary. */
 void rules_slots_expose(struct cluster *cluster);
 /* Does so if this election may lose WAL that they have received. Call it before the state changes. */

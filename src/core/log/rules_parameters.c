@@ -8,6 +8,21 @@
 
 #include "core/settings/shared_rules.h"
 
+bool rules_shared_fit(const struct cluster *cluster)
+{
+    if (cluster->format < SHARED_ROOM_FORMAT)
+        return strlen(cluster->shared.text) < SHARED_TEXT_SIZE_OLD;
+    return shared_has_room(&cluster->shared);
+}
+
+const char *rules_shared_room(const struct cluster *cluster)
+{
+    if (cluster->format < SHARED_ROOM_FORMAT)
+        return "the parameters and rules of all nodes may have 4096 bytes together, until each node has a release "
+               "with format 4";
+    return SHARED_ROOM_TEXT;
+}
+
 void fields_parameter(struct walk *walk, struct command *command)
 {
     struct command_parameter *parameter = &command->parameter;
@@ -49,8 +64,8 @@ enum apply_result rules_parameter(struct cluster *cluster, const struct command 
         return APPLY_NOTHING;
     if (!shared_name_is_valid(name) || !shared_value_is_valid(parameter->row.value))
         return rules_refuse(reason, "a parameter has no valid name or value");
-    if (!shared_set(&cluster->shared, name, value) || (value && !shared_has_room(&cluster->shared, cluster->format)))
-        return rules_refuse(reason, "%s: remove one first", shared_describe_room(cluster->format));
+    if (!shared_set(&cluster->shared, name, value) || (value && !rules_shared_fit(cluster)))
+        return rules_refuse(reason, "%s: remove one first", rules_shared_room(cluster));
     cluster->shared.version = cluster->version;
     if (cluster->format >= SHARED_RULES_FORMAT && shared_is_rule(name))
         parameter_record_rule(cluster, command, value ? value : before);

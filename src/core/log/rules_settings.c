@@ -70,8 +70,8 @@ enum apply_result rules_settings(struct cluster *cluster, const struct command *
     if (shared_may_differ(cluster, settings)) {
         cluster->shared.version = cluster->version;
         shared_take(&cluster->shared, settings->shared);
-        if (!shared_has_room(&cluster->shared, cluster->format))
-            return rules_refuse(reason, "%s", shared_describe_room(cluster->format));
+        if (!rules_shared_fit(cluster))
+            return rules_refuse(reason, "%s", rules_shared_room(cluster));
     }
     cluster->common = settings->common;
     rules_record(cluster, command, 0, RECORD_CONFIG, "%s", settings->change);

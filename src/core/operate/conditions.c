@@ -64,8 +64,6 @@ static void checks_primary(struct checks *checks, bool ends_pause)
     /* A fault that spares open sessions may keep raftmgrd out. Status advises a switchover, which needs no session. */
     bool works = report->pg_answering || report->service.spared != 0;
     checks_add(checks, CONDITION_WRITES, report->pg_state == PG_PRIMARY && works && report->trouble == TROUBLE_NONE);
-    if (cluster->format < 3) /* an older program would not end that command */
-        checks_refuse_for(checks, CONDITION_NO_PROBLEM, problems_find(&report->problems, PROBLEM_KIND_ARCHIVE));
     if (ends_pause || cluster->pause != PAUSE_OFF)
         return; /* the primary gets a lease and an armed guard when the pause ends */
     checks_add(checks, CONDITION_LEASE,

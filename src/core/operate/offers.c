@@ -68,8 +68,6 @@ static const char *offer_judge_reinit(const struct reading *reading)
 
     if (!report)
         return "the node answers";
-    if (sight->cluster->format < command_since(COMMAND_REINIT))
-        return "all members are upgraded";
     if (!mentioned && (reinit_is_open(&member->reinit) || report->acting == ACT_CLONE))
         return "the present attempt has ended without success";
     if (!mentioned && report->no_stream == PROBLEM_REBUILD_FAILED)
@@ -97,8 +95,6 @@ static const char *offer_judge_cleanup(const struct reading *reading)
 
     if (!sight_recent(sight, member))
         return "the node answers";
-    if (sight->cluster->format < command_since(COMMAND_REINIT))
-        return "all members are upgraded";
     if (reinit_is_open(&member->reinit))
         return "its present rebuild or cleanup has ended";
     const enum reinit_obstacle obstacle =

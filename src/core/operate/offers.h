@@ -6,8 +6,7 @@
  * these checks, the same function is used here. For a restart of several nodes, that is done only for the node that has
  * the problem, because the command waits for the others or leaves them out.
  *
- * The decision goes by the words of the command. So it also covers commands that a sentence only mentions, and those
- * that members of earlier releases report.
+ * The decision goes by the words of the command. So it also covers commands that a sentence only mentions.
  */
 #ifndef RAFTMGR_CORE_OPERATE_OFFERS_H
 #define RAFTMGR_CORE_OPERATE_OFFERS_H

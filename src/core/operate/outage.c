@@ -115,7 +115,7 @@ struct outage_wait outage_find(const struct sight *sight, const struct leader_pl
     }
     if (outage.way == WAY_PROMOTE) {
         outage.run_on = replace_find_successor(sight, plan);
-        if (!outage.run_on || (cluster->format < command_since(COMMAND_REPLACE) && !cluster_fenced(cluster)))
+        if (!outage.run_on)
             outage.way = WAY_NONE;
         /* A standby whose own disk fails is no reason to stop the primary. */
         if (outage.run_on && !cluster_fenced(cluster) && !assess_is_fit(sight_recent(sight, outage.run_on)))

@@ -14,8 +14,8 @@ bool pending_rules(const struct cluster *cluster, const struct report *report)
 
 bool pending_parameters(const struct cluster *cluster, const struct report *report)
 {
-    return report && report->pg_answering && report->traits.surveys && report->release.format_max >= 4 &&
-           cluster->shared.text[0] && report->compared != cluster->shared.version;
+    return report && report->pg_answering && report->traits.surveys && cluster->shared.text[0] &&
+           report->compared != cluster->shared.version;
 }
 
 /* A clone takes long, and is no part of another command. */

@@ -60,7 +60,7 @@ enum verdict replace_judge_node(const struct sight *sight, const struct member *
     const struct cluster *cluster = sight->cluster;
     enum verdict verdict = replace_judge_data(sight, member);
 
-    if (verdict != VERDICT_DELAYED || cluster->format < command_since(COMMAND_REPLACE))
+    if (verdict != VERDICT_DELAYED)
         return verdict;
     for (uint32_t i = 0; i < cluster->member_count && !member->nominated; i++)
         if (cluster->members[i].node_id != cluster->primary.node_id &&
@@ -133,7 +133,7 @@ static enum replace_step replace_begin(const struct sight *sight, const struct l
         return REPLACE_PAUSED;
     if (replace_judge_node(sight, node) != VERDICT_READY)
         return REPLACE_UNFIT;
-    if (replace_may_serve_unheard(sight, plan) || cluster->format < command_since(COMMAND_REPLACE))
+    if (replace_may_serve_unheard(sight, plan))
         return REPLACE_WAIT;
     *ret_command = (struct command){ .kind = COMMAND_REPLACE, .nominate = { node->node_id, cluster->token } };
     return REPLACE_PROPOSE;

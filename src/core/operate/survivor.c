@@ -126,7 +126,7 @@ static enum survivor_obstacle survivor_compare(const struct sight *sight, bool r
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct member *member = &cluster->members[i];
         const struct report *report = member == survivor->self ? NULL : sight_recent(sight, member);
-        if (report && cluster->format >= 4 && member->registered && !member->being_removed &&
+        if (report && member->registered && !member->being_removed &&
             (member->kind != NODE_DATA || report->pg_state != PG_ABSENT))
             survivor->stays.raft_ids[survivor->stays.count++] = member->raft_id;
         if (!report || member->kind != NODE_DATA)

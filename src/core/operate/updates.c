@@ -15,8 +15,7 @@ static bool updates_cover_binaries(const struct cluster *cluster, const struct r
 
 bool updates_cover(const struct cluster *cluster, const struct report *report)
 {
-    if (!report || cluster->format < 5 || cluster->pause != PAUSE_OFF ||
-        cluster->policy.restart_after_update == UPDATE_RESTART_OFF)
+    if (!report || cluster->pause != PAUSE_OFF || cluster->policy.restart_after_update == UPDATE_RESTART_OFF)
         return false;
     return updates_cover_binaries(cluster, report) || problems_named(&report->problems, PROBLEM_MODULE_OUTDATED) ||
            (report->module == MODULE_PENDING && report->restart_need != RESTART_NOT_NEEDED);

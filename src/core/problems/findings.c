@@ -137,7 +137,7 @@ static bool findings_name(const struct findings *findings, enum finding_kind kin
     return true;
 }
 
-void findings_list_problems(const struct findings *findings, bool notes, struct problems *problems)
+void findings_list_problems(const struct findings *findings, struct problems *problems)
 {
     char places[PLACES_SIZE];
 
@@ -146,7 +146,7 @@ void findings_list_problems(const struct findings *findings, bool notes, struct 
                      "PostgreSQL has read a damaged page in %s, and its log names the file. Scan all nodes before you "
                      "rebuild any. After a repair in place, run \"SELECT pg_stat_reset()\" there",
                      places);
-    if (notes && findings_name(findings, FINDING_ERROR, places))
+    if (findings_name(findings, FINDING_ERROR, places))
         problems_add(problems, PROBLEM_DATA_SUSPECT,
                      "its data files may be damaged in %s, and another node may have the only sound copy. After a "
                      "repair in place, run \"SELECT pg_stat_reset()\" there",

@@ -57,7 +57,6 @@ void findings_forget_server(struct findings *findings);
 
 /* The checksum failures of all findings that have not ended. */
 int64_t findings_count_pages(const struct findings *findings);
-/* notes: the cluster's format has them. */
-void findings_list_problems(const struct findings *findings, bool notes, struct problems *problems);
+void findings_list_problems(const struct findings *findings, struct problems *problems);
 
 #endif

@@ -4,7 +4,7 @@
 #define PROBLEM(id, name, severity, course, kind, offer, cause, remedy)                                                \
     _Static_assert(sizeof(name) <= PROBLEM_NAME_SIZE, name " is too long for a report");                               \
     _Static_assert((SEVERITY_##severity == SEVERITY_NOTE) == (PROBLEM_KIND_##kind == PROBLEM_KIND_NOTE),               \
-                   name ": older members know a note by its kind");
+                   name ": a member that lacks the name knows a note by its kind");
 #include "core/problems/problems.def"
 
 static const struct problem_row rows[PROBLEM_NAMES] = {

@@ -53,8 +53,7 @@ enum problem_kind {
     PROBLEM_KIND_POOLER = 9,        /* it cannot pause the clients of a PgBouncer, or lead them to the primary */
     PROBLEM_KIND_FILES = 10,        /* PostgreSQL cannot read a file that each new connection needs */
     PROBLEM_KIND_ARCHIVE = 11,      /* primary: archive_command does not return */
-    PROBLEM_KIND_ROOM = 12, /* standby: as the primary it would have too few slots or walsenders for the others */
-    /* Format 2. Older members see these as PROBLEM_KIND_OTHER. */
+    PROBLEM_KIND_ROOM = 12,       /* standby: as the primary it would have too few slots or walsenders for the others */
     PROBLEM_KIND_UNARCHIVED = 13, /* standby: it lacks WAL that the primary has not archived */
     PROBLEM_KIND_READ_ONLY = 14,  /* primary: no client can commit for another reason. No failover follows */
     PROBLEM_KIND_HBA = 15,        /* applications might be refused after a change of the primary (logins.h) */

@@ -168,17 +168,11 @@ static void traits_tell(enum trait_kind kind, const char *names, const char *oth
 }
 
 /*
- * Returns whether the report has all of the node's traits of this kind. A full one may lack some. It has all addresses,
- * unless it comes from a release up to 0.7.0, which is known by its silence about data checksums.
+ * Returns whether the report has all of the node's traits of this kind. A full one may lack some. It has all addresses.
  */
 static bool traits_are_complete(const struct trait_report *report, enum trait_kind kind)
 {
-    if (report->count < TRAITS_LISTED_MAX)
-        return true;
-    for (uint32_t i = 0; i < report->count && kind == TRAIT_ADDRESS; i++)
-        if (report->list[i].key == traits_digest(DIGEST_BEGIN + TRAIT_CHECKSUMS, "data_checksums"))
-            return true;
-    return false;
+    return report->count < TRAITS_LISTED_MAX || kind == TRAIT_ADDRESS;
 }
 
 void traits_compare(const struct traits *own, bool primary, const struct trait_report *other, int32_t other_id,
@@ -238,12 +232,11 @@ void traits_compare_checksums(const struct traits *own, const struct trait_repor
     problems_add_about(problems, &told, other_id);
 }
 
-void traits_list_rights(const struct traits *own, bool notes, struct problems *problems)
+void traits_list_rights(const struct traits *own, struct problems *problems)
 {
     for (uint32_t i = 0; own->known && i < own->rights.count; i++)
-        if (own->rights.list[i].needed || notes)
-            problems_add(problems, own->rights.list[i].needed ? PROBLEM_PRIVILEGE_MISSING : PROBLEM_PRIVILEGE_ADVISED,
-                         "%s", own->rights.list[i].text);
+        problems_add(problems, own->rights.list[i].needed ? PROBLEM_PRIVILEGE_MISSING : PROBLEM_PRIVILEGE_ADVISED, "%s",
+                     own->rights.list[i].text);
 }
 
 void traits_list_own(const struct traits *own, bool primary, bool synchronous, bool has_module,

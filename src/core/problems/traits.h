@@ -24,7 +24,7 @@ enum trait_kind {
     TRAIT_ARCHIVER,   /* archive_mode is not off; the value says whether the command does something */
     TRAIT_ADDRESS,    /* one of raftmgr's setting virtual_address */
     TRAIT_LOGICAL,    /* wal_level, on a standby, and on a primary with logical slots */
-    TRAIT_CHECKSUMS,  /* data_checksums. Releases up to 0.7.0 do not report it, and ignore it in a report */
+    TRAIT_CHECKSUMS,  /* data_checksums */
     TRAIT_PROTECTION, /* what its server proves to a login; only in reports (protection.h) */
 };
 
@@ -104,8 +104,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
 /* A primary names a standby that differs from it in data checksums. That also concerns one that is never elected. */
 void traits_compare_checksums(const struct traits *own, const struct trait_report *other, int32_t other_id,
                               const char *other_name, struct problems *problems);
-/* notes: the cluster's format has them. */
-void traits_list_rights(const struct traits *own, bool notes, struct problems *problems);
+void traits_list_rights(const struct traits *own, struct problems *problems);
 /*
  * What this server shows by itself. synchronous: the cluster promises to lose no acknowledged commit.
  * has_module: see module_is_current().

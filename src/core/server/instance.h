@@ -52,7 +52,6 @@ struct pg_action {
     struct timeline timeline;             /* PROMOTE: the reserved number. START_STANDBY, REWIND: the primary's */
     struct timeline seen;                 /* the server's own, in the status that the action was decided on */
     struct lsn position;                  /* PROMOTE: replay must have reached this before the order to promote */
-    bool consecutive;                     /* PROMOTE: it asks the archive for that number, and bridges skipped ones */
     struct lsn bridge_below;              /* PROMOTE: but only if its WAL, with the tail, ends below this position */
     struct tail_wish tail;                /* PROMOTE */
     struct token token;                   /* names the directory for a diverged tail: diverged/<token>/ */

@@ -40,7 +40,6 @@ struct pg_conf {
     bool no_archive;                      /* restore_command is off; `source` differs then, and this is not read back */
     bool connects_once;           /* the server does not connect again by itself (node/roles/follower.c); read back */
     bool copy_slots;              /* a standby copies the primary's logical failover slots */
-    bool leaves_awaited;          /* without either, pg_failover_slots waits for what the operator has listed */
     bool keeps_copies;            /* it sends feedback for such slots, also while it does not copy them */
     uint64_t requirement_version; /* of the requirement in the log: noted in the file as a comment, read back */
     struct token token;           /* the token under which the file was written: noted and read back as well */

@@ -8,8 +8,6 @@
 #include "base/err.h"
 #include "core/types.h"
 
-#define COMMON_FORMAT 3u
-
 /* The numbers are those of the bits in reports. */
 enum common_setting {
     COMMON_ADDRESS = 0,

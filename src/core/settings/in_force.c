@@ -162,7 +162,7 @@ static void in_force_list_command_line(const struct in_force *own, const struct 
                      names, with_primary ? MENTION_RESTART_ALL : MENTION_RESTART);
 }
 
-void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes, bool follows,
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool follows,
                             struct problems *problems)
 {
     if (pg->state != PG_PRIMARY && pg->state != PG_STANDBY)
@@ -172,11 +172,11 @@ void in_force_list_problems(const struct in_force *own, const struct pg_status *
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "the cluster's %s is not active: %s", own->in_files,
                      pg->config_error[0] ? "correct the error in its configuration, and reload"
                                          : "run ALTER SYSTEM RESET for it there, " MENTION_OR_RESTART);
-    if (notes && own->commit_overruled)
+    if (own->commit_overruled)
         problems_add(problems, PROBLEM_SYNCHRONOUS_COMMIT_IGNORED,
                      "synchronous_commit in its postgresql.conf has no effect, because a failover could lose commits: "
                      "set it with ALTER ROLE, or run \"rmctl config set durability async\"");
-    if (notes && own->lacks_include)
+    if (own->lacks_include)
         problems_add(problems, PROBLEM_INCLUDES_MISSING,
                      "raftmgrd cannot write its include lines into postgresql.conf, so other programs can start this "
                      "server: add them to your template, as the manual's page on PostgreSQL settings shows");

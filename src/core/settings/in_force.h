@@ -56,8 +56,8 @@ enum difference in_force_judge(const char *wanted, const struct shown_value *sho
 void in_force_note(struct differing *differing, const struct shared_parameters *shared, const char *name);
 bool in_force_differs(const struct differing *differing, const struct shared_parameters *shared, const char *name);
 
-/* notes: the cluster's format has them. follows: this is a standby cluster. */
-void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool notes, bool follows,
+/* follows: this is a standby cluster. */
+void in_force_list_problems(const struct in_force *own, const struct pg_status *pg, bool follows,
                             struct problems *problems);
 
 #endif

@@ -161,7 +161,7 @@ static int manifest_put_shared(struct manifest *manifest, const struct shared_pa
     if (shared_find(&manifest->shared, row->name, &earlier))
         return err_set(err, ERR_CONFIG, TWICE, shown);
     if (!shared_set(&manifest->shared, row->name, row->value))
-        return err_set(err, ERR_CONFIG, "%s", shared_describe_room(FORMAT_NEWEST));
+        return err_set(err, ERR_CONFIG, "%s", SHARED_ROOM_TEXT);
     return 0;
 }
 
@@ -348,8 +348,8 @@ int manifest_to_command(struct manifest *manifest, const struct cluster *cluster
 
     for (size_t i = 0; i < ARRAY_LEN(own_records); i++)
         fits &= shared_set(&manifest->shared, own_records[i], shared_find(&cluster->shared, own_records[i], &row));
-    if (!fits || !shared_has_room(&manifest->shared, cluster->format))
-        return err_set(err, ERR_CONFIG, "%s", shared_describe_room(cluster->format));
+    if (!fits || !shared_has_room(&manifest->shared))
+        return err_set(err, ERR_CONFIG, "%s", SHARED_ROOM_TEXT);
     manifest_keep_all(cluster, ret);
     ret->policy = manifest->policy;
     ret->common = manifest->common;

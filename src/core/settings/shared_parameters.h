@@ -9,7 +9,6 @@
 
 #include "core/types.h"
 
-#define SHARED_ROOM_FORMAT 4u         /* from this format on there is room for: */
 #define SHARED_BYTES_MAX (64 * 1024)  /* the lines of the parameters, and the rules without their names, */
 #define SHARED_RULES_MAX 2400         /* and so many rules. */
 #define SHARED_TEXT_SIZE (128 * 1024) /* That fits into this, with the names and raftmgr's own rows */

@@ -78,14 +78,12 @@ bool shared_inherit_rule(struct shared_parameters *shared, const char *rule)
 }
 
 /* The rows that raftmgr itself sets, such as the mark of a repaired archive, always find room. */
-bool shared_has_room(const struct shared_parameters *shared, uint32_t format)
+bool shared_has_room(const struct shared_parameters *shared)
 {
     struct shared_parameter row;
     size_t bytes = 0;
     size_t rules = 0;
 
-    if (format < SHARED_ROOM_FORMAT)
-        return strlen(shared->text) < SHARED_TEXT_SIZE_OLD;
     for (const char *at = shared->text; (at = shared_next(at, &row)) != NULL;) {
         rules += shared_is_rule(row.name);
         if (shared_is_rule(row.name))
@@ -94,14 +92,6 @@ bool shared_has_room(const struct shared_parameters *shared, uint32_t format)
             bytes += strlen(row.name) + 1 + strlen(row.value) + 1;
     }
     return bytes <= (size_t)SHARED_BYTES_MAX && rules <= SHARED_RULES_MAX;
-}
-
-const char *shared_describe_room(uint32_t format)
-{
-    return format < SHARED_ROOM_FORMAT ? "the parameters and rules of all nodes may have 4096 bytes together, until "
-                                         "each node has a release with format 4"
-                                       : "the parameters and rules of all nodes may have 64 KiB together, with up to "
-                                         "2400 rules";
 }
 
 const char *shared_tidy_rule(const char *text, char *ret_rule)

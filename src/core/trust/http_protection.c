@@ -74,8 +74,7 @@ static uint32_t protection_find_required(const struct http_comparison *compariso
 
     if (required)
         return required;
-    /* Members cannot tell in an older format, and a closed port would break what has worked with their release. */
-    if (comparison->format < HTTP_PROTECTION_FORMAT || comparison->peer_count == 0)
+    if (comparison->peer_count == 0)
         return HTTP_KNOWN;
     if (!comparison->has_waited)
         return 0;

@@ -11,8 +11,6 @@
 
 #include "core/settings/settings.h"
 
-#define HTTP_PROTECTION_FORMAT 7U
-
 /* The bits are part of the messages between members. Without the first one, nothing is known. */
 enum { HTTP_KNOWN = 1, HTTP_TLS = 2, HTTP_LOGIN = 4, HTTP_NO_PORT = 8, HTTP_NEW = 16 };
 
@@ -27,7 +25,6 @@ struct http_comparison {
     bool is_new;     /* it has joined, and has not been as protected as the others yet */
     bool is_current; /* it has applied the log, so the fields below describe the present cluster */
     bool has_waited; /* each running member has had time to report since then */
-    uint32_t format;
     uint32_t peer_count;
     struct http_peer peers[MEMBERS_MAX];
 };

@@ -85,7 +85,7 @@ enum join_right join_right_find(const struct cluster *cluster, const struct join
     bool known = false;
     enum join_right right = right_by_papers(cluster, papers, join, &known);
 
-    if (right != RIGHT_GRANTED || join->kind != NODE_WITNESS || cluster->format < command_since(COMMAND_DISTRUST))
+    if (right != RIGHT_GRANTED || join->kind != NODE_WITNESS)
         return right;
     join->untrusted = join->untrusted || (same && same->keys.untrusted && !same->being_removed) ||
                       !(known || trust_awaits(cluster, join));

@@ -80,7 +80,6 @@ void hook_close(struct hook *hook)
     free(hook);
 }
 
-/* Members before format 3 do not say whether they have the command. */
 void hook_compare(struct hook *hook, struct manager *manager, int64_t now_us)
 {
     const struct cluster *cluster = hook->cluster;
@@ -90,7 +89,7 @@ void hook_compare(struct hook *hook, struct manager *manager, int64_t now_us)
     hook->missed = false;
     for (uint32_t i = 0; i < cluster->member_count && missed && !hook->mute; i++) {
         const struct report *report = manager_recent_report(manager, &cluster->members[i], now_us);
-        hook->mute = cluster->format < 3 || (report && report->notifies);
+        hook->mute = report && report->notifies;
     }
     if (missed && hook->mute)
         event_log(EVENT_CONFIG_NOTICE, "text=\"this node is Raft leader, but event_notification_command is not set "

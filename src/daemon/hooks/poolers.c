@@ -170,7 +170,7 @@ static void poolers_begin_task(struct poolers_entry *entry, enum pooler_task tas
     else if (task == POOLER_RESUME)
         pgbouncer_resume(entry->bouncer, pooler_mark_is_stale(&entry->memory, now_us));
     else
-        pgbouncer_lead(entry->bouncer, poolers->role.config, poolers_primary(poolers), poolers->role.all_mark);
+        pgbouncer_lead(entry->bouncer, poolers->role.config, poolers_primary(poolers));
 }
 
 /* Clients have no way in if no PgBouncer lets them through. During a planned stop, that is meant. */

@@ -67,10 +67,7 @@ static void sharer_ask(struct sharer *sharer, const struct shared_parameter *row
     }
     manager_check(sharer->manager, &sharer->check);
     crank_wake(sharer->crank);
-    if (cluster->format < 2)
-        sharer_end_question(sharer, "a witness has no PostgreSQL that could check the value, and can ask another node "
-                                    "only from format 2 on: run the command on another node");
-    else if (!sharer->check.checker)
+    if (!sharer->check.checker)
         sharer_end_question(sharer, "no node has a PostgreSQL that answers and could check the value");
 }
 

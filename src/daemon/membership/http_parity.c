@@ -10,7 +10,6 @@ static void http_parity_add_peers(const struct http_parity *parity, struct http_
     const struct cluster *cluster = manager_known_cluster(parity->manager);
     int64_t age_us = 0;
 
-    comparison->format = cluster->format;
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++) {
         if (member->node_id == comparison->settings->node_id)
             continue;

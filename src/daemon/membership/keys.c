@@ -109,7 +109,7 @@ void keys_turn(struct keys *keys, int64_t now_us)
     }
     if (keys->unsaved && seen.cluster->version >= keys->ring.version && now_us >= keys->save_at_us)
         keys_save_ring(keys, now_us);
-    if (self && seen.node->hello && seen.cluster->format >= command_since(COMMAND_KEY) && now_us >= keys->propose_at_us)
+    if (self && seen.node->hello && now_us >= keys->propose_at_us)
         keys_propose(keys, self, now_us);
 }
 

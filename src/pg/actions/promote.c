@@ -51,11 +51,6 @@ static bool promote_begins_stopped(const struct action *action)
     return action->what.stopped;
 }
 
-static bool promote_is_consecutive(const struct action *action)
-{
-    return action->what.consecutive;
-}
-
 static bool promote_goes_on(const struct action *action)
 {
     return action->result.taken.no == 0;
@@ -329,7 +324,7 @@ static const struct step promote_steps[] = {
     { "checking synchronous_standby_names", promote_check_settings, promote_begins_stopped },
     { "finding the standby", promote_find_standby, ALWAYS },
     { "asking the old primary for its last WAL", promote_ask_tail, promote_wants_tail },
-    { "asking the archive for the timeline", promote_check_number, promote_is_consecutive },
+    { "asking the archive for the timeline", promote_check_number, ALWAYS },
     { "adding the old primary's last WAL", promote_take_tail, promote_wants_tail },
     { "waiting for replay to reach the elected position", promote_await_position, promote_goes_on },
     { "examining the copies of logical slots", promote_examine_slots, promote_has_extension_slots },

@@ -20,8 +20,8 @@
 
 bool promote_may_bridge(const struct action *action)
 {
-    return action->what.consecutive && lsn_cmp(action->what.position, action->what.bridge_below) < 0 &&
-           action->result.taken.no == 0 && history_may_bridge(probe_timeline(action->probe), action->what.timeline);
+    return lsn_cmp(action->what.position, action->what.bridge_below) < 0 && action->result.taken.no == 0 &&
+           history_may_bridge(probe_timeline(action->probe), action->what.timeline);
 }
 
 static int promote_await_reading(struct action *action, struct err *err)

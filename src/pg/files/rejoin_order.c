@@ -46,7 +46,6 @@ static const struct field fields[] = {
     NUMBER(what.conf.no_archive),
     NUMBER(what.conf.copy_slots),
     NUMBER(what.conf.keeps_copies),
-    NUMBER(what.conf.leaves_awaited),
     NUMBER(what.conf.requirement_version),
     NUMBER(what.conf.token),
     NUMBER(what.conf.agent_only),

@@ -115,10 +115,8 @@ static void settings_text_put_note(struct buf *text, const struct pg_conf *conf,
 static void settings_text_put_extension(struct buf *text, const struct pg_conf *conf,
                                         const struct settings_extra *extra, const char *awaited)
 {
-    if (awaited[0] || !conf->leaves_awaited) {
-        settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slot_names", awaited);
-        settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slots_min_confirmed", "-1");
-    }
+    settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slot_names", awaited);
+    settings_text_put_setting(text, SLOTS_EXTENSION ".standby_slots_min_confirmed", "-1");
     if (conf->upstream > 0 && !extra->has_extension_dsn)
         settings_text_put_setting(text, SLOTS_EXTENSION ".primary_dsn", extra->primary_conninfo);
     if (conf->keeps_copies && !conf->copy_slots)

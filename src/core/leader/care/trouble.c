@@ -153,8 +153,8 @@ bool leader_watch_primary(struct leader_turn *turn)
 }
 
 /*
- * During a pause the primary is not replaced. If its server has stopped, it may be started in place. From format 6 on,
- * the node itself judges a server that another program has started as a standby meanwhile (node/roles/in_place.c).
+ * During a pause the primary is not replaced. If its server has stopped, it may be started in place.
+ * The node itself judges a server that another program has started as a standby meanwhile (node/roles/in_place.c).
  */
 bool leader_restart_paused(struct leader_turn *turn)
 {
@@ -167,9 +167,8 @@ bool leader_restart_paused(struct leader_turn *turn)
     const bool has_stopped =
         report->pg_state == PG_STOPPED && (report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
     const bool has_same_data = directory_is(report->directory, cluster->primary.directory);
-    const bool role_permits_start = report->pg_was_primary || cluster->format >= 6;
 
-    if (!is_current || !has_stopped || !has_same_data || !role_permits_start)
+    if (!is_current || !has_stopped || !has_same_data)
         return false;
     restart_in_place(turn, report);
     return true;

@@ -78,7 +78,7 @@ static bool logical_may_skip(const struct node_turn *turn, const struct slot_sta
 
 /*
  * After a forced promotion, this node's log may lack a failover slot that its server has had since before. One that
- * this daemon has not seen may be long past: a cluster from before format 7 has no list yet either.
+ * this daemon has not seen may be long past: a cluster that was just converted has no list yet either.
  */
 static bool logical_doubts_unlisted(const struct node_turn *turn, const struct slot_status *slot)
 {
@@ -154,7 +154,7 @@ static void logical_list_rows(const struct node_turn *turn, struct slot_list *ne
 {
     const struct slot_list *list = &turn->cluster->slots;
     const struct wal_status *wal = &turn->view->pg.wal;
-    uint32_t vacant = slot_list_capacity(turn->cluster->format) - list->count;
+    uint32_t vacant = cluster_slot_capacity(turn->cluster) - list->count;
 
     for (const struct slot_status *slot = wal->slots; slot < wal->slots + wal->slot_count; slot++) {
         const struct listed_slot *known = slot_list_find(list, slot->name);
@@ -175,9 +175,8 @@ void logical_list_slots(struct node_turn *turn)
 
     if (!pg->failover_slots && !pg->lost_slot[0] && list->count == 0 && list->awaited_count == 0)
         return;
-    if (cluster->format < command_since(COMMAND_SLOTS) || !cluster_is_primary(cluster, turn->view->node_id) ||
-        cluster->primary.phase != PRIMARY_ACTIVE || pg->state != PG_PRIMARY || !slots_are_known(pg) ||
-        turn->plan->command_count > 0)
+    if (!cluster_is_primary(cluster, turn->view->node_id) || cluster->primary.phase != PRIMARY_ACTIVE ||
+        pg->state != PG_PRIMARY || !slots_are_known(pg) || turn->plan->command_count > 0)
         return;
     if (node_acts(turn->view, ACT_PROMOTE))
         return;            /* the status does not show yet which slots are decodable */

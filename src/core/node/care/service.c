@@ -83,7 +83,7 @@ void node_keep_serving(struct node_turn *turn)
     if (turn->plan->restart || !cluster_is_primary(cluster, view->node_id) || view->pg.state != PG_PRIMARY)
         return;
     uint32_t forced = hindrances_with_remedy(REMEDY_FAILOVER) | service->tried;
-    if (service->restarted || cluster->format < 3)
+    if (service->restarted)
         forced |= HINDERED(SESSION);
     turn->plan->asks = service_list_due(turn, patience_us);
     if (turn->plan->asks & forced)

@@ -88,7 +88,7 @@ bool node_has_streamed(const struct node_view *view)
 
 enum wal_match comparison_ask(const struct node_view *view, const struct report *other)
 {
-    if (view->comparison.last.checksum == 0 || (other && other->release.format_max < 6))
+    if (view->comparison.last.checksum == 0)
         return MATCH_UNKNOWN;
     return other ? wal_answer_find(&other->comparison, view->node_id, view->comparison.last) : MATCH_PENDING;
 }

@@ -15,7 +15,7 @@ struct wal_record comparison_choose_last(const struct node_view *view, const str
 void comparison_report(const struct node_view *view, const struct cluster *cluster, struct comparison_report *ret);
 /* The running standby has replayed WAL from a stream while this daemon watched. */
 bool node_has_streamed(const struct node_view *view);
-/* What another member says about this node's last record. A member of an earlier release cannot compare. */
+/* What another member says about this node's last record. */
 enum wal_match comparison_ask(const struct node_view *view, const struct report *other);
 /* This node or the member with this index has found that their WAL differs. */
 bool comparison_disagrees(const struct node_view *view, uint32_t index);

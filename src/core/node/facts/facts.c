@@ -61,7 +61,7 @@ bool node_promoted_early(const struct node_turn *turn)
     const struct primary *primary = &turn->cluster->primary;
     const struct history *history = &turn->view->pg.history;
 
-    return turn->cluster->format >= 5 && turn->view->pg.timeline.no == primary->timeline.no && history->count > 0 &&
+    return turn->view->pg.timeline.no == primary->timeline.no && history->count > 0 &&
            lsn_cmp(history->rows[history->count - 1].end, primary->position) < 0;
 }
 
@@ -118,6 +118,5 @@ bool node_replayed_own_wal(const struct node_view *view, const struct cluster *c
 
 bool lapse_is_unrecorded(const struct cluster *cluster)
 {
-    return cluster->format >= command_since(COMMAND_LAPSE) && cluster->requirements[0].k > 0 &&
-           cluster_requirement(cluster)->k > 0;
+    return cluster->requirements[0].k > 0 && cluster_requirement(cluster)->k > 0;
 }

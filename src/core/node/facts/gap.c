@@ -81,7 +81,7 @@ static bool gap_awaits_mark(const struct node_view *view)
 {
     const struct pg_status *pg = &view->pg;
     const struct archive_status *archive = &pg->wal.archive;
-    /* In format 1 no mark ever comes. */
+    /* A successor that does not archive sends no mark. */
     bool comes = !view->primary || view->primary->wal.archives || pg->timeline.no == archive->mark.timeline.no;
 
     return archive->own && comes && archive->mark.wal.at + pg->wal.room.segment_bytes <= pg->end.at;

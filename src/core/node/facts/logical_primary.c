@@ -43,9 +43,6 @@ void logical_conf_awaited(const struct cluster *cluster, const struct node_view 
     uint32_t named = 0;
     uint32_t chosen = 0;
 
-    /* Before that format, the log cannot hold the standbys that consumers wait for. */
-    conf->leaves_awaited =
-        cluster->policy.durability == DURABILITY_ASYNC && cluster->format < command_since(COMMAND_SLOTS);
     if ((!view->pg.failover_slots && cluster->slots.awaited_count == 0) || !cluster_is_primary(cluster, view->node_id))
         return;
     for (uint32_t i = 0; i < cluster->member_count; i++) {

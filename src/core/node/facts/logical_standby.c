@@ -132,9 +132,6 @@ bool logical_is_stranded(const struct cluster *cluster, const struct node_view *
 
     if (!primary || !slot->failover || !slot_has_consumer(slot) || slots_find_reported(primary, slot->name))
         return false;
-    /* Without its remedy, the problem would stop the very upgrade that brings the remedy. */
-    if (cluster->format < command_since(COMMAND_FORGET_SLOT))
-        return false;
     if (slot_list_find(&cluster->slots, slot->name))
         return logical_has_fate(cluster, slot->name, FATE_LOST);
     /* Without a setting of raftmgr, the extension runs as the operator has configured it. */

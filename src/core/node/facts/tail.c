@@ -34,7 +34,7 @@ struct tail_wish node_find_tail(const struct node_turn *turn)
     const struct report *report = old ? turn->view->reports[old - cluster->members] : NULL;
     int64_t patience_us = (int64_t)cluster->policy.failure_timeout_ms * 1000;
 
-    if (cluster->format < 3 || cluster->operation.kind != OPERATION_FAILOVER || !report || old == turn->self ||
+    if (cluster->operation.kind != OPERATION_FAILOVER || !report || old == turn->self ||
         tail_is_given_up(cluster, old) || !tail_continues_wal(turn, old, report))
         return (struct tail_wish){ 0 };
     if (token_is(report->fence.token, cluster->token) && report->fence.data && lsn_cmp(report->fence.end, pg->end) <= 0)
@@ -49,8 +49,7 @@ struct tail_wish node_find_tail(const struct node_turn *turn)
 
 struct tail_offer node_offer_tail(const struct cluster *cluster, const struct node_view *view, const struct report *to)
 {
-    bool replaced = cluster->format >= 5 && cluster->operation.kind == OPERATION_FAILOVER &&
-                    cluster->operation.from == view->node_id;
+    bool replaced = cluster->operation.kind == OPERATION_FAILOVER && cluster->operation.from == view->node_id;
     /* A process that still runs could write more WAL after the offer. */
     bool stopped = token_is(view->fence.token, cluster->token) && view->fence.stopped && view->pg.state == PG_STOPPED;
 

@@ -14,8 +14,7 @@ static bool ended_as_twin(const struct node_turn *turn)
     const struct pg_status *pg = &view->pg;
     const struct known_timeline *given = cluster_known_timeline(turn->cluster, pg->timeline);
 
-    if (turn->cluster->format < 3 || pg->state != PG_STOPPED || !pg->was_primary || pg->unstarted_copy ||
-        pg->history.count == 0)
+    if (pg->state != PG_STOPPED || !pg->was_primary || pg->unstarted_copy || pg->history.count == 0)
         return false;
     bool unstamped =
         given ? given->parent.no != 0 && (given->stamp == 0 || pg->history.rows[pg->history.count - 1].stamp == 0)

@@ -55,7 +55,7 @@ void unguarded_decide(const struct cluster *logged, const struct node_view *view
 {
     struct node_turn turn = { .cluster = logged, .view = view, .now_us = now_us, .plan = plan };
     bool guarded = view->guard_mode == WISH_PRIMARY || view->guard_mode == WISH_PAUSED;
-    bool paused = logged->pause != PAUSE_OFF && (view->pause_noted || logged->format < 3); /* older daemons left none */
+    bool paused = logged->pause != PAUSE_OFF && (view->pause_noted || !cluster_has_pause_notes(logged));
     bool needs_lease = logged->cluster_id != 0 && !paused;
 
     if (view->hello && !unguarded_is_overlooked(logged, view, plan))

@@ -417,7 +417,7 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     service->report.hindered = service->report.spared = service->held = 0;
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++) {
         struct finding *finding = &service->findings[i];
-        /* Before format 7, a standby without a session reports each attempt of its WAL receiver as a stream. */
+        /* Without a session, the primary knows of its standbys only by their reports, where a stream may be brief. */
         bool flickers =
             i == HINDRANCE_WAITING && primary && pg->from_files && now_us - finding->seen_us < SERVICE_FLICKER_US;
         bool is = found >> i & 1 || (flickers && finding->since_us != 0);
@@ -441,7 +441,7 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
     if (!primary || pg->from_files || pg->conf.sync_count == 0 || !service_is_behind(pg, service->confirmed))
         service->level_at_us = now_us;
     service->behind = now_us - service->level_at_us > SERVICE_FLICKER_US && service->report.hindered == 0 &&
-                      cluster->format >= 2 && now_us - service->advanced_at_us < SERVICE_FLICKER_US;
+                      now_us - service->advanced_at_us < SERVICE_FLICKER_US;
     service_observe_choice(view, cluster, found, now_us);
     if (primary)
         service_spare_clients(view, cluster, now_us);

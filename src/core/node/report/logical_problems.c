@@ -92,7 +92,7 @@ static void logical_list_abandoned(const struct cluster *cluster, const struct n
 static void logical_list_excess(const struct cluster *cluster, const struct node_view *view, struct problems *problems)
 {
     const struct wal_status *wal = &view->pg.wal;
-    const bool is_full = cluster->slots.count == slot_list_capacity(cluster->format);
+    const bool is_full = cluster->slots.count == cluster_slot_capacity(cluster);
     uint32_t unlisted = 0;
     uint32_t existing = 0;
 
@@ -100,7 +100,7 @@ static void logical_list_excess(const struct cluster *cluster, const struct node
         unlisted += slot_has_consumer(slot) && !slot_list_find(&cluster->slots, slot->name);
         existing += slot_is_usable_logical(slot);
     }
-    if (wal->more_logical || (unlisted > 0 && cluster->format >= SLOTS_FORMAT))
+    if (wal->more_logical || (unlisted > 0 && cluster_slot_capacity(cluster) == LOGICAL_SLOTS_MAX))
         problems_add(problems, PROBLEM_TOO_MANY_SLOTS,
                      "has more than %d logical slots, counting lost ones that status still names. A failover could "
                      "lose the further ones unnoticed: drop those that are not used",

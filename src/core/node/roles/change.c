@@ -67,7 +67,7 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
         .change = open ? change->at : generation->change_at,
         .wish = open ? change->wish : generation->wish,
         .maker = open && change->maker == turn->self->node_id,
-        .all_compare = cluster->format >= 4 && (open ? change->wish.kind : generation->wish.kind) == CHANGE_UPGRADE,
+        .all_compare = (open ? change->wish.kind : generation->wish.kind) == CHANGE_UPGRADE,
         .seal = open ? change->seal : generation->seal,
         .made = open ? change->made : generation->made,
         .source = open ? change->maker : find_source(turn),

@@ -70,7 +70,6 @@ static void elected_promote(struct node_turn *turn, const struct pg_conf *conf, 
             node_want(turn, ACT_PROMOTE, stopped ? node_limit_us(turn, WAIT_PRIMARY_RECOVERS) : START_TIMEOUT_US, conf);
         promote->timeline = primary->timeline;
         promote->position = primary->position;
-        promote->consecutive = turn->cluster->format >= 3;
         promote->bridge_below = elected_find_bridge_limit(turn->view, turn->cluster);
         promote->stopped = stopped;
         promote->tail = node_find_tail(turn);
@@ -169,7 +168,7 @@ static void elected_promoted(struct node_turn *turn)
         .token = turn->cluster->token,
         .timeline = pg->timeline,
         .begin = pg->history.rows[pg->history.count - 1].end,
-        .stamp = turn->cluster->format >= 3 ? pg->history.rows[pg->history.count - 1].stamp : 0,
+        .stamp = pg->history.rows[pg->history.count - 1].stamp,
     };
 }
 

@@ -29,7 +29,7 @@ static bool in_place_awaits_standbys(const struct node_turn *turn)
     struct directory_id known[MEMBERS_MAX];
     uint32_t count = 0;
 
-    if ((turn->view->pg.clean && turn->view->pg.was_primary && turn->view->stop_watched) || cluster->format < 5)
+    if (turn->view->pg.clean && turn->view->pg.was_primary && turn->view->stop_watched)
         return false;
     for (uint32_t i = 0; i < cluster->requirement_count; i++)
         if (cluster->requirements[i].k == 0)

@@ -88,7 +88,7 @@ void node_conf_from(const struct node_turn *turn, const struct member *from, str
     conf->source = node_mix_text(node_mix_text(NODE_MIX_BEGIN, conf->upstream_conninfo), conf->name);
     (void)text_copy(conf->slot, NAME_SIZE, member_slot(turn->self).text);
     conf->no_archive = node_shuns_archive(turn) || turn->view->slow_archive.bypassed;
-    /* Releases up to 0.4.0 add 0 and do not wrap restore_command, so their settings file is written again. */
+    /* The sum is stored in the settings file. One that adds 0 has an unwrapped restore_command, and is replaced. */
     conf->source += conf->no_archive ? 1 : 2;
     /* The adapter adds the demands to primary_conninfo, so the file is written again when they change. */
     const enum protection demanded = protections_find(&turn->view->protections, from->node_id);

@@ -46,7 +46,7 @@ bool node_keeps_commits(struct node_turn *turn)
     if (!member_keeps_commits(self) && !confirmed_are_missed(turn->view) && !turn->plan->forked &&
         !(primary && (confirmed_position_is_lost(turn, primary) || confirmed_end_is_lost(turn, primary))))
         return false;
-    if (!member_keeps_commits(self) && turn->cluster->format >= 4 && !turn->plan->keeps_commits)
+    if (!member_keeps_commits(self) && !turn->plan->keeps_commits)
         node_propose(turn, COMMAND_KEEP)->keep = self->directory;
     turn->plan->keeps_commits = true;
     node_because(turn, WHY_STANDBY_KEEPS_COMMITS, NULL);

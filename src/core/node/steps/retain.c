@@ -74,6 +74,6 @@ void logical_plan_start(const struct cluster *cluster, const struct node_view *v
             !slot_list_find(list, next->slots[i].name))
             logical_order_mark(plan, next->slots[i].name, true);
     /* If no list is complete, the others are taken for copies: one that is not would stop the copying of all slots. */
-    if (next ? next->more_logical : list->count == slot_list_capacity(cluster->format))
+    if (next ? next->more_logical : list->count == cluster_slot_capacity(cluster))
         plan->others = SLOT_MARK_COPY;
 }
