@@ -138,6 +138,8 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
 
     if (daemon->closing || !daemon->consensus)
         return;
+    if (message_is_outdated(bytes, length))
+        return;
     if (message_decode(bytes, length, &message, &err) < 0) {
         (void)unreadable_note(&daemon->unreadable, from->raft_id, err.text, clock_boot_us());
         return;

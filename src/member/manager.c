@@ -107,9 +107,6 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
     struct message message = { .kind = MESSAGE_FORWARD };
 
     manager_sign(manager, command);
-    int failed = proposal_check_format(&manager->cluster, command, err);
-    if (failed)
-        return failed;
     command_encode(command, &bytes);
     if (bytes.failed)
         return err_set(err, ERR_TOO_BIG, "a command of kind %s does not fit", command_name(command->kind));

@@ -146,12 +146,8 @@ void manager_message(struct manager *manager, uint64_t from_raft_id, const struc
     }
     switch (message->kind) {
     case MESSAGE_REPORT:
-        manager_note_release(manager, from_raft_id, message->report.start_no,
-                             message->format >= 2 ? &message->report.release : NULL);
+        manager_note_release(manager, from_raft_id, message->report.start_no, &message->report.release);
         take_report(manager, from_raft_id, message, now_us);
-        break;
-    case MESSAGE_RELEASE:
-        manager_note_release(manager, from_raft_id, message->named.start_no, &message->named.release);
         break;
     case MESSAGE_LEASE_ASK:
         manager_answer_lease(manager, from_raft_id, &message->ask, now_us);

@@ -42,7 +42,6 @@ static const char *trust_find_forgery(const struct member *sender, const struct 
         return message->ask.node_id == sender->node_id ? NULL : "a request for a lease";
     case MESSAGE_LEASE_REPLY:
         return message->reply.node_id == sender->node_id ? NULL : "a grant of a lease";
-    case MESSAGE_RELEASE:
     case MESSAGE_TAIL:
     case MESSAGE_FORWARD: /* manager_may_propose() looks into the command */
         return NULL;
@@ -60,9 +59,8 @@ static bool trust_may_tell(struct manager *manager, int64_t now_us)
 
 bool manager_believes(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)
 {
-    const struct cluster *cluster = message->kind == MESSAGE_REPORT || message->kind == MESSAGE_RELEASE
-                                        ? manager_known_cluster(manager)
-                                        : &manager->cluster;
+    const struct cluster *cluster =
+        message->kind == MESSAGE_REPORT ? manager_known_cluster(manager) : &manager->cluster;
     const struct member *sender = cluster_member_by_raft(cluster, from_raft_id);
     const char *forgery = sender ? trust_find_forgery(sender, message) : NULL;
 

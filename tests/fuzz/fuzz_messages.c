@@ -35,7 +35,6 @@ static void make_seeds(void)
     }
     seed_message(&(struct message){ .kind = MESSAGE_LEASE_ASK });
     seed_message(&(struct message){ .kind = MESSAGE_LEASE_REPLY });
-    seed_message(&(struct message){ .kind = MESSAGE_RELEASE, .named = { 1, release_this } });
     seed_message(&(struct message){ .kind = MESSAGE_TAIL, .tail.pages = { "page", 4 } });
     struct command fence = agreed_fence(cluster);
     command_encode(&fence, &command);

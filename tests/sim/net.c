@@ -67,8 +67,6 @@ static size_t net_message_size(const struct message *message)
     switch (message->kind) {
     case MESSAGE_REPORT:
         return offsetof(struct message, report); /* net_copy_message() adds the parts that are in use */
-    case MESSAGE_RELEASE:
-        return offsetof(struct message, named) + sizeof message->named;
     case MESSAGE_LEASE_ASK:
         return offsetof(struct message, ask) + sizeof message->ask;
     case MESSAGE_LEASE_REPLY:

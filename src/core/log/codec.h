@@ -29,6 +29,8 @@ int command_decode(const uint8_t *bytes, size_t length, struct command *ret_comm
 void cluster_encode(const struct cluster *cluster, struct buf *to);
 int cluster_decode(const uint8_t *bytes, size_t length, struct cluster *ret_cluster, struct err *err);
 void message_encode(const struct message *message, struct buf *to);
+/* It has a format below FORMAT_OPERABLE, which is no fault: a daemon of 0.9.0 speaks format 1 while it starts. */
+[[nodiscard]] bool message_is_outdated(const uint8_t *bytes, size_t length);
 int message_decode(const uint8_t *bytes, size_t length, struct message *ret_message, struct err *err);
 
 #endif

@@ -2,7 +2,6 @@
 #include "core/log/codec.h"
 #include "core/log/codec_walk.h"
 
-#define PROBLEMS_OF_FORMAT_1 6
 #define LINK_SHIFT 16
 #define REACHED_BITS ((1U << LINK_SHIFT) - 1)
 
@@ -16,8 +15,7 @@ static void walk_history(struct walk *walk, struct history *history)
     for (uint32_t i = 0; i < history->count; i++) {
         walk_timeline(walk, &history->rows[i].timeline);
         walk_lsn(walk, &history->rows[i].end);
-        if (walk->format >= 3)
-            walk_u64(walk, &history->rows[i].stamp);
+        walk_u64(walk, &history->rows[i].stamp);
     }
 }
 
@@ -50,7 +48,7 @@ static void walk_instance(struct walk *walk, struct report *report)
 
 static void walk_as_primary(struct walk *walk, struct report *report)
 {
-    WALK_GROWN_ENUM(walk, &report->trouble, TROUBLE_NO_XIDS, TROUBLE_READ_ONLY, TROUBLE_UNHEARD);
+    WALK_ENUM(walk, &report->trouble, TROUBLE_UNHEARD);
     walk_bool(walk, &report->leaving);
     walk_bool(walk, &report->lease_valid);
     walk_i64(walk, &report->lease_left_us);
@@ -78,8 +76,7 @@ static void walk_fence(struct walk *walk, struct fence_report *fence)
     walk_timeline(walk, &fence->timeline);
     walk_lsn(walk, &fence->end);
     walk_bool(walk, &fence->grants_over);
-    if (walk->format >= 5)
-        walk_bool(walk, &fence->unserved);
+    walk_bool(walk, &fence->unserved);
 }
 
 /* A name that only a later release knows is read as PROBLEM_NONE. */
@@ -96,47 +93,21 @@ static void walk_problem_name(struct walk *walk, enum problem_name *name)
 
 static void walk_problem(struct walk *walk, struct problem *problem)
 {
-    WALK_GROWN_ENUM(walk, &problem->kind, PROBLEM_KIND_ROOM, PROBLEM_KIND_OTHER, PROBLEM_KINDS - 1);
+    WALK_ENUM(walk, &problem->kind, PROBLEM_KINDS - 1);
     walk_i32(walk, &problem->node_id);
     walk_text(walk, problem->text, sizeof problem->text);
-    if (walk->format < 5)
-        return;
     walk_small(walk, &problem->command_at, TEXT_SIZE - 1);
     walk_bool(walk, &problem->runs_here);
-    if (walk->format < 6)
-        return;
     walk_problem_name(walk, &problem->name);
     walk_u32(walk, &problem->repair);
 }
 
-/* Format 1 has room for a few problems only. Those on which decisions depend come first. */
-static void walk_few_problems(struct walk *walk, struct problems *problems)
-{
-    uint32_t left = PROBLEMS_OF_FORMAT_1;
-
-    walk_small(walk, &left, PROBLEMS_OF_FORMAT_1);
-    for (uint32_t at = 0; at < 2 * problems->count && left > 0; at++) {
-        struct problem *problem = &problems->list[at % problems->count];
-        if (problem_decides(problem->kind) == (at < problems->count)) {
-            walk_problem(walk, problem);
-            left--;
-        }
-    }
-}
-
 static void walk_problems(struct walk *walk, struct problems *problems)
 {
-    uint32_t max = walk->format >= 2 ? PROBLEMS_MAX : PROBLEMS_OF_FORMAT_1;
-
-    if (walk->to && problems->count > max) {
-        walk_few_problems(walk, problems);
-        return;
-    }
-    walk_small(walk, &problems->count, max);
+    walk_small(walk, &problems->count, PROBLEMS_MAX);
     for (uint32_t i = 0; i < problems->count; i++)
         walk_problem(walk, &problems->list[i]);
-    if (walk->format >= 2)
-        walk_u32(walk, &problems->unlisted);
+    walk_u32(walk, &problems->unlisted);
 }
 
 static void walk_release(struct walk *walk, struct release *release)
@@ -208,13 +179,9 @@ static void walk_wal(struct walk *walk, struct wal_report *wal)
     walk_text(walk, wal->archive.doubted, sizeof wal->archive.doubted);
     walk_lsn(walk, &wal->archive.doubted_to);
     walk_timeline(walk, &wal->archive.doubter);
-    if (walk->format < 5)
-        return;
     walk_lsn(walk, &wal->whole_from);
     walk_lsn(walk, &wal->held.from);
     walk_lsn(walk, &wal->held.to);
-    if (walk->format < 7)
-        return;
     walk_bool(walk, &wal->copies_overdue);
     for (uint32_t i = 0; i < count; i++) {
         walk_bool(walk, &wal->slots[i].active);
@@ -284,8 +251,6 @@ static void walk_service(struct walk *walk, struct service_report *service)
     walk_bool(walk, &service->unsure);
     walk_bool(walk, &service->shut_out);
     walk_bool(walk, &service->has_address);
-    if (walk->format < 4)
-        return;
     walk_u32(walk, &service->spared);
     walk_bool(walk, &service->repairs);
 }
@@ -366,8 +331,6 @@ static void walk_comparison(struct walk *walk, struct comparison_report *compari
         WALK_ENUM(walk, &comparison->answers[i].match, MATCH_DAMAGED);
         walk_wal_record(walk, &comparison->answers[i].record);
     }
-    if (walk->format < 7)
-        return;
     walk_lsn(walk, &comparison->unproved);
     walk_bool(walk, &comparison->suspect);
     walk_bool(walk, &comparison->doubts_primary);
@@ -429,31 +392,25 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_fence(walk, &report->fence);
     WALK_ENUM(walk, &report->restart_need, RESTART_IN_PLACE);
     walk_i64(walk, &report->server_started_us);
-    WALK_ENUM(walk, &report->acting, walk->format >= 3 ? ACT_REMOVE_OLD : ACT_RECEIVE);
+    WALK_ENUM(walk, &report->acting, ACT_REMOVE_OLD);
     walk_text(walk, report->waiting, sizeof report->waiting);
     walk_problems(walk, &report->problems);
     walk_i32(walk, &report->daemon_pid);
     walk_reach(walk, &report->reach);
     walk_u64(walk, &report->trials_wanted);
     walk_u64(walk, &report->trials_done);
-    if (walk->format >= 7) {
-        walk_bool(walk, &report->prepares_stop);
-        walk_bool(walk, &report->watched);
-        walk_bool(walk, &report->checks_put_off);
-        walk_bool(walk, &report->stream_unproved);
-        walk_bool(walk, &report->closed);
-        walk_u32(walk, &report->common.http);
-    }
-    if (walk->format < 2)
-        return;
+    walk_bool(walk, &report->prepares_stop);
+    walk_bool(walk, &report->watched);
+    walk_bool(walk, &report->checks_put_off);
+    walk_bool(walk, &report->stream_unproved);
+    walk_bool(walk, &report->closed);
+    walk_u32(walk, &report->common.http);
     walk_release(walk, &report->release);
     walk_wal(walk, &report->wal);
     walk_logins(walk, &report->logins);
     WALK_ENUM(walk, &report->module, MODULE_ON);
     walk_traits(walk, &report->traits);
     walk_check(walk, &report->check);
-    if (walk->format < 3)
-        return;
     walk_bool(walk, &report->restarts);
     walk_copy(walk, &report->copy);
     walk_service(walk, &report->service);
@@ -464,8 +421,6 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_underway(walk, &report->underway);
     walk_text(walk, report->work, sizeof report->work);
     walk_bool(walk, &report->notifies);
-    if (walk->format < 4)
-        return;
     walk_u64(walk, &report->compared);
     walk_small(walk, &report->differing.count, IN_FORCE_WORDS);
     for (uint32_t i = 0; i < report->differing.count; i++)
@@ -475,14 +430,10 @@ static void walk_report(struct walk *walk, struct report *report)
     walk_lsn(walk, &report->archived);
     walk_bool(walk, &report->leaderless);
     walk_bool(walk, &report->host_stops);
-    if (walk->format < 5)
-        return;
     walk_wal_check(walk, &report->wal_check);
     walk_contact(walk, &report->contact);
     walk_wait(walk, &report->wait);
     WALK_ENUM(walk, &report->binaries, BINARIES_INCOMPATIBLE);
-    if (walk->format < 6)
-        return;
     walk_comparison(walk, &report->comparison);
     walk_source(walk, &report->source);
     walk_problem_name(walk, &report->no_stream);
@@ -510,7 +461,7 @@ static void walk_lease_reply(struct walk *walk, struct lease_reply *reply)
 
 static void walk_message(struct walk *walk, struct message *message)
 {
-    WALK_ENUM(walk, &message->kind, walk->format >= 5 ? MESSAGE_TAIL : MESSAGE_RELEASE);
+    WALK_ENUM(walk, &message->kind, MESSAGE_TAIL);
     switch (message->kind) {
     case MESSAGE_REPORT:
         walk_report(walk, &message->report);
@@ -524,16 +475,14 @@ static void walk_message(struct walk *walk, struct message *message)
     case MESSAGE_FORWARD:
         walk_borrowed(walk, &message->forward, COMMAND_BYTES_MAX);
         break;
-    case MESSAGE_RELEASE:
-        walk_u64(walk, &message->named.start_no);
-        walk_release(walk, &message->named.release);
-        break;
     case MESSAGE_TAIL:
         walk_u64(walk, &message->tail.offer.token.no);
         walk_u32(walk, &message->tail.offer.timeline.no);
         walk_u64(walk, &message->tail.offer.from.at);
         walk_borrowed(walk, &message->tail.pages, TAIL_OFFER_BYTES_MAX);
         break;
+    default:
+        walk_fail(walk, "it has no known kind");
     }
 }
 
@@ -541,8 +490,13 @@ void message_encode(const struct message *message, struct buf *to)
 {
     struct walk walk = walk_writer(to, message->format);
 
-    assert(message->kind >= MESSAGE_REPORT);
+    assert(message->kind >= MESSAGE_REPORT && walk.format >= FORMAT_OPERABLE);
     walk_message(&walk, (struct message *)message); /* a writer changes nothing */
+}
+
+bool message_is_outdated(const uint8_t *bytes, size_t length)
+{
+    return format_of(bytes, length) >= FORMAT_OLDEST && format_of(bytes, length) < FORMAT_OPERABLE;
 }
 
 int message_decode(const uint8_t *bytes, size_t length, struct message *ret_message, struct err *err)
@@ -550,14 +504,14 @@ int message_decode(const uint8_t *bytes, size_t length, struct message *ret_mess
     struct walk walk = walk_reader(bytes, length);
     struct message message;
 
+    if (message_is_outdated(bytes, length))
+        return err_set(err, ERR_CORRUPT, "messages of format %" PRIu32 " are no longer read", walk.format);
     memset(&message, 0, offsetof(struct message, report.wal.slots));
     memset(&message.report.problems, 0, sizeof message.report.problems);
     message.format = walk.format;
     walk_message(&walk, &message);
     if (walk_end(&walk, "message", err) < 0)
         return -(int)ERR_CORRUPT;
-    if (message.kind < MESSAGE_REPORT)
-        return err_set(err, ERR_CORRUPT, "could not decode a message of %zu bytes: it has no kind", length);
     memcpy(ret_message, &message, offsetof(struct message, report.wal.slots));
     if (message.kind == MESSAGE_REPORT)
         report_copy(&ret_message->report, &message.report);

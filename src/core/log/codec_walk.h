@@ -50,16 +50,6 @@ void walk_shared(struct walk *walk, struct borrowed *text);
         *(field) = (__typeof__(*(field)))number_;                                                                      \
     } while (0)
 
-/* An enum whose values above `last_of_1` came with format 2. Format 1 gets `substitute` in their place. */
-#define WALK_GROWN_ENUM(walk, field, last_of_1, substitute, last)                                                      \
-    do {                                                                                                               \
-        uint32_t last_ = (walk)->format >= 2 ? (uint32_t)(last) : (uint32_t)(last_of_1);                               \
-        uint32_t number_ = (uint32_t) * (field) <= last_ ? (uint32_t) * (field) : (uint32_t)(substitute);              \
-        walk_small(walk, &number_, last_);                                                                             \
-        if (!(walk)->to)                                                                                               \
-            *(field) = (__typeof__(*(field)))number_;                                                                  \
-    } while (0)
-
 /* Types that occur in more than one encoding. */
 void walk_token(struct walk *walk, struct token *token);
 void walk_lsn(struct walk *walk, struct lsn *lsn);

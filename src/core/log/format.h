@@ -8,7 +8,7 @@
  * What a released format writes, and what its commands do, never changes:
  *
  *   a new field      goes behind `if (walk->format >= 2)`. It is zero after reading an older format.
- *   a new enum value needs WALK_GROWN_ENUM(), which names what older formats get in its place.
+ *   a new enum value raises the limit of its WALK_ENUM() from that format on. Older formats get another value.
  *   a new command    gets the next number in commands.def. It is refused until its format is agreed.
  *   a changed rule   asks `cluster->format >= 2`, also if it corrects a mistake: each start applies old entries again.
  */
@@ -17,8 +17,10 @@
 
 #include "base/base.h"
 
-#define FORMAT_OLDEST 1u /* that this program reads and writes */
+#define FORMAT_OLDEST 1u   /* that this program reads and writes */
 #define FORMAT_NEWEST 8u
+#define FORMAT_OPERABLE 7U /* the oldest format in which a daemon decides, and of messages */
+
 #define SHARED_RULES_FORMAT 2u /* from here on, the shared parameters hold rules of pg_hba.conf */
 #define SHARED_ROOM_FORMAT 4u  /* and may be longer than SHARED_TEXT_SIZE_OLD */
 /*

@@ -172,41 +172,15 @@ int proposal_check_sender(const struct member *sender, const struct command *com
     return 0;
 }
 
-/* An older format would drop the value without a word, or has no room for it. */
-static bool proposal_needs_format_4(const struct command *command)
+/* Only FORMAT may be the first entry that a program without the next format cannot read. */
+static int proposal_check_agreed(const struct cluster *cluster, const struct command *command, struct err *err)
 {
-    if (command->kind == COMMAND_SETTINGS)
-        return command->settings.policy.stall_timeout_ms != STALL_MS_DEFAULT ||
-               command->settings.shared.length >= SHARED_TEXT_SIZE_OLD;
-    return command->kind == COMMAND_POLICY && command->policy.policy.stall_timeout_ms != STALL_MS_DEFAULT;
-}
+    const uint32_t agreed = format_or_newest(cluster->format);
 
-/* Returns the first format that can store restart_after_update and compatibility as this command sets them, or 0. */
-static uint32_t proposal_find_policy_format(const struct command *command)
-{
-    if (command->kind != COMMAND_SETTINGS && command->kind != COMMAND_POLICY)
-        return 0;
-    const struct policy *policy = command->kind == COMMAND_POLICY ? &command->policy.policy : &command->settings.policy;
-    if (policy->compatibility > COMPATIBILITY_0_3_AND_0_5)
-        return 6;
-    return policy->restart_after_update != UPDATE_RESTART_NEEDED || policy->compatibility != COMPATIBILITY_0_5 ? 5 : 0;
-}
-
-int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err)
-{
-    uint32_t needed = command_since(command->kind) > command->format ? command_since(command->kind) : command->format;
-
-    if (needed < 4 && proposal_needs_format_4(command))
-        needed = 4;
-    if (needed < proposal_find_policy_format(command))
-        needed = proposal_find_policy_format(command);
     if (command->kind == COMMAND_FOUND || command->kind == COMMAND_FORMAT ||
-        needed <= format_or_newest(cluster->format))
+        (command->format <= agreed && command_since(command->kind) <= agreed))
         return 0;
-    return err_set(err, ERR_REFUSED,
-                   "this needs format %" PRIu32 ", and the cluster still has format %" PRIu32
-                   ": \"rmctl status\" shows what the upgrade waits for",
-                   needed, cluster->format);
+    return err_set(err, ERR_REFUSED, "the command does not fit the agreed format %" PRIu32, agreed);
 }
 
 int proposal_check(const struct cluster *cluster, const struct command *command, uint64_t proposer_raft_id,
@@ -219,7 +193,7 @@ int proposal_check(const struct cluster *cluster, const struct command *command,
     if (command->kind == COMMAND_PERMIT && proposer && proposer->kind == NODE_WITNESS)
         return err_set(err, ERR_REFUSED,
                        "a witness does not decide who may join: run this command on a node with data");
-    int failed = proposal_check_format(cluster, command, err);
+    int failed = proposal_check_agreed(cluster, command, err);
     failed = failed ? failed : check_start(cluster, command, err);
     return failed ? failed : check_bounds(command, err);
 }

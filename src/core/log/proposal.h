@@ -26,8 +26,5 @@ int proposal_check(const struct cluster *cluster, const struct command *command,
  * that an operator may state on any host. Otherwise returns -ERR_REFUSED.
  */
 int proposal_check_sender(const struct member *sender, const struct command *command, struct err *err);
-/* The part of proposal_check() that every proposer checks: only FORMAT may be the first entry that an older program
- * cannot read. */
-int proposal_check_format(const struct cluster *cluster, const struct command *command, struct err *err);
 
 #endif

@@ -42,6 +42,9 @@ struct slot_list {
     struct listed_slot slots[LOGICAL_SLOTS_MAX]; /* see slot_list_sort() */
 };
 
+/* Format 7 has two shorter lists: FEW_SLOTS in the log, and so many slots of both kinds together in a report. */
+#define OLDER_REPORT_SLOTS 24
+
 static inline uint32_t slot_list_capacity(uint32_t format)
 {
     return format >= SLOTS_FORMAT ? LOGICAL_SLOTS_MAX : FEW_SLOTS;

@@ -21,7 +21,7 @@ struct contact_report {
     struct contact_row rows[MEMBERS_MAX];
 };
 
-/* Returns the row about a member. It is all zero if there is none, as in the reports of earlier releases. */
+/* Returns the row about a member. It is all zero if there is none. */
 static inline struct contact_row contact_report_find(const struct contact_report *report, int32_t node_id)
 {
     for (uint32_t i = 0; i < report->count; i++)

@@ -4,12 +4,11 @@
 #include "core/log/cluster.h"
 
 const struct release release_this = { FORMAT_OLDEST, FORMAT_NEWEST, RAFTMGR_VERSION };
-const struct release release_unnamed = { 1, 1, "0.1.0" };
 
 const struct known_release *releases_find(const struct releases *releases, uint64_t raft_id)
 {
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
-        if (releases->others[i].raft_id == raft_id && raft_id != 0)
+        if (releases->others[i].raft_id == raft_id && releases->others[i].release.format_max != 0)
             return &releases->others[i];
     return NULL;
 }
@@ -26,7 +25,7 @@ static struct known_release *releases_place(struct releases *releases, const str
             unused = known;
     }
     if (unused)
-        *unused = (struct known_release){ .raft_id = raft_id, .release = release_unnamed };
+        *unused = (struct known_release){ .raft_id = raft_id };
     return unused;
 }
 
@@ -38,7 +37,7 @@ void releases_observe(struct releases *releases, const struct cluster *cluster, 
     if (!known || start_no < known->start_no)
         return;
     if (start_no > known->start_no)
-        *known = (struct known_release){ raft_id, start_no, release_unnamed };
+        *known = (struct known_release){ .raft_id = raft_id, .start_no = start_no };
     if (release)
         known->release = *release;
 }
@@ -46,12 +45,12 @@ void releases_observe(struct releases *releases, const struct cluster *cluster, 
 uint32_t releases_format_for(const struct releases *releases, const struct cluster *cluster, uint64_t raft_id)
 {
     const struct known_release *known = releases_find(releases, raft_id);
-    uint32_t format = known ? known->release.format_max : FORMAT_OLDEST;
+    uint32_t format = known ? known->release.format_max : 0;
 
     if (format < cluster->format)
         format = cluster->format;
-    if (format < releases->own.format_min)
-        format = releases->own.format_min;
+    if (format < FORMAT_OPERABLE)
+        format = FORMAT_OPERABLE;
     return format < releases->own.format_max ? format : releases->own.format_max;
 }
 

@@ -1,7 +1,7 @@
 /*
  * releases.h - which version of raftmgr each member runs, and in which format it is spoken to.
  *
- * This is soft state: the log of format 1 has no room for it. Each fact belongs to one start of a daemon, because the
+ * This is soft state, which the log does not hold. Each fact belongs to one start of a daemon, because the
  * next start may be that of an older program.
  */
 #ifndef RAFTMGR_CORE_MESSAGES_RELEASES_H
@@ -24,19 +24,19 @@ struct releases {
     struct known_release {
         uint64_t raft_id; /* 0: the row is free */
         uint64_t start_no;
-        struct release release;
+        struct release release; /* zero: this start has sent no report yet */
     } others[MEMBERS_MAX];
 };
 
-/* The program that this code is a part of, and the only release that does not name itself. */
-extern const struct release release_this, release_unnamed;
+/* The program that this code is a part of. */
+extern const struct release release_this;
 
 /* A message of this start of that member has arrived. `release`: what it says of its sender; NULL: nothing. */
 void releases_observe(struct releases *releases, const struct cluster *cluster, uint64_t raft_id, uint64_t start_no,
                       const struct release *release);
-/* The newest start of that member of which a message has arrived; NULL: none has. */
+/* The newest start of that member of which a message has arrived; NULL: none has, or it has not reported yet. */
 const struct known_release *releases_find(const struct releases *releases, uint64_t raft_id);
-/* The format of messages to that member: the newest one that both are known to have. */
+/* The format of messages to that member: the newest one that both are known to have, or FORMAT_OPERABLE. */
 uint32_t releases_format_for(const struct releases *releases, const struct cluster *cluster, uint64_t raft_id);
 
 /*

@@ -80,7 +80,7 @@ struct report {
     int64_t primary_seen_us;          /* age of the last renewal by a healthy primary of the current token; -1: never */
     struct fence_report fence;
     enum restart_need restart_need;
-    enum binaries binaries;    /* format 5 */
+    enum binaries binaries;
     int64_t server_started_us; /* wall clock of its host: tells one start of the server from another; 0: unknown */
     enum act_kind acting;      /* the action that runs on its PostgreSQL */
     char waiting[TEXT_SIZE];   /* what the node waits for, for people */
@@ -90,39 +90,38 @@ struct report {
     bool prepares_stop;     /* ACT_STOP has not told the server to shut down yet, so clients still commit */
     bool watched;           /* somebody has just looked at the status on this member */
     bool checks_put_off;    /* its comparisons are older than usual, because nobody has looked (member/watched.c) */
-    bool stream_unproved;   /* format 7: receiver_streaming may only show an attempt to connect */
-    bool closed;            /* format 7, primary: it has been started in place, and admits no client yet (R22) */
+    bool stream_unproved;   /* receiver_streaming may only show an attempt to connect */
+    bool closed;            /* primary: it has been started in place, and admits no client yet (R22) */
     uint64_t trials_done;   /* and the newest one that `problems` shows (member/upstreams.c) */
 
-    /* Format 2: zero in the reports of older programs. */
     struct release release;
     struct login_report logins;
     enum module_state module;
     struct trait_report traits;
     struct value_check check;
-    bool restarts;                   /* format 3: its server is down, because an operator restarts it */
-    struct copy_status copy;         /* format 3 */
-    struct service_report service;   /* format 3 */
-    struct held_stop held_stop;      /* format 3 */
-    struct common_report common;     /* format 3 */
-    struct password_report password; /* format 3 */
-    bool notifies;                   /* format 3: it has an event_notification_command */
-    struct underway underway;        /* format 3 */
-    char work[TEXT_SIZE];            /* format 3: what its worker does, for people; "": nothing */
-    uint64_t compared; /* format 4: the version of the shared parameters that it has held against its server; 0: none */
-    struct differing differing;    /* format 4: those of them that are not in force */
-    struct silence_report silence; /* format 4 */
-    struct timeline archived_on;   /* format 4: the furthest archive mark of this timeline that it has heard of */
+    bool restarts; /* its server is down, because an operator restarts it */
+    struct copy_status copy;
+    struct service_report service;
+    struct held_stop held_stop;
+    struct common_report common;
+    struct password_report password;
+    bool notifies; /* it has an event_notification_command */
+    struct underway underway;
+    char work[TEXT_SIZE];       /* what its worker does, for people; "": nothing */
+    uint64_t compared;          /* the version of the shared parameters that it has held against its server; 0: none */
+    struct differing differing; /* those of them that are not in force */
+    struct silence_report silence;
+    struct timeline archived_on; /* the furthest archive mark of this timeline that it has heard of */
     struct lsn archived;
-    bool leaderless;                     /* format 4: survivor_is_leaderless() */
-    bool host_stops;                     /* format 4: its host shuts down */
-    struct wal_check wal_check;          /* format 5 */
-    struct contact_report contact;       /* format 5 */
-    struct wait_report wait;             /* format 5 */
-    struct comparison_report comparison; /* format 6 */
-    struct source_report source;         /* format 6 */
-    enum problem_name no_stream;         /* format 6: what keeps a standby from streaming */
-    struct wal_report wal;               /* format 2. These two are the last fields: see report_memory.h */
+    bool leaderless; /* survivor_is_leaderless() */
+    bool host_stops; /* its host shuts down */
+    struct wal_check wal_check;
+    struct contact_report contact;
+    struct wait_report wait;
+    struct comparison_report comparison;
+    struct source_report source;
+    enum problem_name no_stream; /* what keeps a standby from streaming */
+    struct wal_report wal;       /* These two are the last fields: see report_memory.h */
     struct problems problems;
 };
 
@@ -173,9 +172,7 @@ enum message_kind {
     MESSAGE_LEASE_ASK = 2,
     MESSAGE_LEASE_REPLY = 3,
     MESSAGE_FORWARD = 4,
-    /* Goes before each report of format 1, which cannot name its program. Version 0.1.0 drops it without a word. */
-    MESSAGE_RELEASE = 5,
-    MESSAGE_TAIL = 6, /* from format 5 on */
+    MESSAGE_TAIL = 6, /* 5 is not used */
 };
 
 struct message {
@@ -186,10 +183,6 @@ struct message {
         struct lease_ask ask;
         struct lease_reply reply;
         struct borrowed forward; /* an encoded command, to be proposed by the leader as it is */
-        struct {
-            uint64_t start_no;
-            struct release release;
-        } named;
         struct {
             struct tail_offer offer;
             struct borrowed pages;

@@ -14,7 +14,7 @@ struct fence_report {
     struct timeline timeline;
     struct lsn end;
     bool grants_over; /* voter: all its grants have ended, including forgotten ones */
-    bool unserved;    /* format 5, the replaced winner: its promotion has failed before any client could commit */
+    bool unserved;    /* the replaced winner: its promotion has failed before any client could commit */
 };
 
 /* What a node has found out about its own WAL (core/node/state/high_water.h). */
@@ -41,7 +41,7 @@ enum trouble {
     TROUBLE_FAILED = 6,    /* winner: the promotion failed. Primary: it may not start in place */
     TROUBLE_NO_SPACE = 7,  /* primary, standby: no room in the data directory */
     TROUBLE_NO_XIDS = 8,   /* primary: it refuses writes until VACUUM has set transaction IDs free */
-    TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/state/service.h). In format 1: READ_ONLY */
+    TROUBLE_UNHEARD = 9,   /* primary: it asks for a failover (node/state/service.h) */
 };
 
 /* Whether parameters of PostgreSQL wait for a restart. */

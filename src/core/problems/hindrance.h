@@ -46,8 +46,8 @@ struct hindrance_row {
 struct service_report {
     uint32_t hindered; /* as it sees itself, in its present role */
     uint32_t asks;     /* primary: of these, the ones for which it wants to hand over */
-    uint32_t spared;   /* primary, format 4: of these, the ones in spite of which clients commit */
-    bool repairs;      /* format 4: its server is restarted for one of them, and not by an operator's order */
+    uint32_t spared;   /* primary: of these, the ones in spite of which clients commit */
+    bool repairs;      /* its server is restarted for one of them, and not by an operator's order */
     bool unsure;       /* it has not been as it is for long enough to have tried everything */
     bool shut_out;     /* its new connections do not reach the primary's server */
     bool has_address;  /* virtual_address is set for it */

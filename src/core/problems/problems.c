@@ -51,12 +51,6 @@ static bool problem_is_obstacle(enum problem_kind kind)
            kind == PROBLEM_KIND_FILES || kind == PROBLEM_KIND_UNHEARD;
 }
 
-bool problem_decides(enum problem_kind kind)
-{
-    return problem_is_obstacle(kind) || kind == PROBLEM_KIND_UPSTREAM || kind == PROBLEM_KIND_POOLER ||
-           kind == PROBLEM_KIND_ARCHIVE || kind == PROBLEM_KIND_ROOM || kind == PROBLEM_KIND_UNARCHIVED;
-}
-
 static bool problem_is_sought(enum problem_name name)
 {
     for (size_t i = 0; i < ARRAY_LEN(sought_names); i++)

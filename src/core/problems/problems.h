@@ -16,7 +16,7 @@ struct problem {
     enum problem_kind kind;
     int32_t node_id; /* UPSTREAM, HBA, UNLIKE, NOTE: the other node, if there is one */
     char text[TEXT_SIZE];
-    /* Format 5. The command is not stored twice, because reports are copied often. */
+    /* The command is not stored twice, because reports are copied often. */
     uint32_t command_at; /* where the next step begins in the text, which it ends; 0: there is none */
     bool runs_here;      /* the command must run on the host of the member that reports it */
     /* Format 6. older_problems.h derives both for the reports of earlier releases. */
@@ -47,8 +47,6 @@ void problems_add_about(struct problems *problems, const struct problems *found,
 uint32_t problem_digest(const char *options);
 /* The next step of a problem that this node reports. Its command is empty if there is none. */
 struct advice problem_advice(const struct problem *problem, const char *node_name);
-/* A failover, or a check of a switchover, depends on problems of this kind. */
-bool problem_decides(enum problem_kind kind);
 
 /* The first problem that would keep this standby from becoming primary, or delay it for long; NULL: there is none. */
 const struct problem *problems_obstacle(const struct problems *problems);

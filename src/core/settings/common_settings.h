@@ -30,7 +30,7 @@ struct common_settings {
 /* A bit for each setting that a node's file names, and for each of those that is not empty. */
 struct common_report {
     uint32_t named, with_value;
-    uint32_t http; /* format 7: the bits of http_protection.h */
+    uint32_t http; /* the bits of http_protection.h */
 };
 
 struct settings;

@@ -98,11 +98,6 @@ bool untrusted_take(const struct member *sender, const struct message *message, 
         ret_taken->forward = message->forward;
         untrusted_judge_command(sender, message, ret_attempt);
         break;
-    case MESSAGE_RELEASE:
-        ret_taken->named = message->named;
-        untrusted_copy_text(ret_taken->named.release.version, message->named.release.version,
-                            sizeof ret_taken->named.release.version);
-        break;
     }
     return ret_attempt[0] == '\0';
 }

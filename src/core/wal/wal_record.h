@@ -65,7 +65,6 @@ struct comparison_report {
     bool watched;           /* its daemon has seen this server stream, so no other program has added WAL */
     bool foreign;       /* its WAL contradicts its own mark, or that of a running primary: its positions mean nothing */
     bool unrecoverable; /* primary: pg_wal lacks WAL that a crash recovery would need */
-    /* Format 7. */
     struct lsn
         unproved; /* nothing shows that it ever had the other nodes' records after this position; 0: all is known */
     bool suspect; /* continuity_is_suspect() */

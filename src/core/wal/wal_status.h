@@ -10,7 +10,6 @@
 #define FAILOVER_SLOTS_MAJOR 17 /* from this version on standbys can copy logical slots */
 #define PHYSICAL_SLOTS_MAX 48   /* of one server; raftmgr's own come first */
 #define SHARED_SLOTS_MAX 24     /* physical slots of other programs in a report */
-#define OLDER_REPORT_SLOTS 24   /* before format 8, a report has so many slots of both kinds together */
 #define SERVER_SLOTS_MAX (PHYSICAL_SLOTS_MAX + LOGICAL_SLOTS_MAX)
 #define REPORTED_SLOTS_MAX (SHARED_SLOTS_MAX + LOGICAL_SLOTS_MAX)
 
@@ -124,10 +123,10 @@ struct reported_slot {
     bool logical;
     bool failover; /* logical: on the primary, standbys can copy it. On a standby, it is such a copy */
     bool used;     /* for the primary's slot of a table: its subscription may need it, see slot_is_dispensable() */
-    bool active;   /* format 7, logical, on the primary: its consumer is connected */
+    bool active;   /* logical, on the primary: its consumer is connected */
     bool consumed; /* likewise: its consumer has read it a moment ago, or may be about to reconnect */
     struct lsn from;
-    struct lsn confirmed; /* format 7, logical */
+    struct lsn confirmed; /* logical */
 };
 
 struct wal_report {
@@ -138,9 +137,9 @@ struct wal_report {
     bool has_unarchived;         /* standby: it has all WAL that the primary has not archived */
     struct lsn oldest;           /* primary: its pg_wal has nothing before this; 0: not known */
     struct archive_mark archive; /* only from the server that made it */
-    struct lsn whole_from;       /* format 5: it has each segment of its history from here on; 0: not known */
-    struct wal_range held;       /* format 5: the part of the archive's gap that it has */
-    bool copies_overdue;         /* format 7, standby: a copy of a failover slot takes too long to be waited for */
+    struct lsn whole_from;       /* it has each segment of its history from here on; 0: not known */
+    struct wal_range held;       /* the part of the archive's gap that it has */
+    bool copies_overdue;         /* standby: a copy of a failover slot takes too long to be waited for */
     uint32_t slot_count;
     struct reported_slot
         slots[REPORTED_SLOTS_MAX]; /* in the order of the server's list; not cleared beyond slot_count */
