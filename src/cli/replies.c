@@ -3,7 +3,6 @@
 
 #include "base/json_text.h"
 #include "base/memory.h"
-#include "core/problems/older_problems.h"
 #include "core/words/units.h"
 
 /* Room for the items of a list, and for the empty one behind them. rmctl cannot go on without it. */
@@ -115,8 +114,6 @@ const struct status_member *status_own_member(const struct status *status)
 
 enum problem_name status_name_problem(const struct status *status, int64_t node_id, const char *text)
 {
-    if (!status->has_named_problems)
-        return older_problem_name(text);
     EACH (named, status->named_problems)
         if (named->node_id == node_id && strcmp(named->text, text) == 0 &&
             problem_find_name(named->name) != PROBLEM_NONE)

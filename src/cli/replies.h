@@ -68,7 +68,7 @@ const struct status_member *status_primary_member(const struct status *status);
 const struct status_member *status_own_member(const struct status *status);
 /* The name of a node; its number where the name is not known. */
 struct label status_node_name(const struct status *status, int64_t node_id);
-/* The name of one of the `problems` of a member, or with node id 0 of the cluster. It works with older daemons too. */
+/* The name of one of the `problems` of a member, or with node id 0 of the cluster. */
 enum problem_name status_name_problem(const struct status *status, int64_t node_id, const char *text);
 
 #endif

@@ -12,7 +12,6 @@
 #include "core/node/facts/walsenders.h"
 #include "core/node/report/report.h"
 #include "core/operate/survivor.h"
-#include "core/problems/older_problems.h"
 #include "core/trust/untrusted.h"
 
 const struct cluster *manager_known_cluster(const struct manager *manager)
@@ -73,7 +72,7 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
     report_note_stream(manager, peer, report);
     peer->raft_id = from_raft_id;
     report_copy(&peer->report, report);
-    older_problems_name_report(&peer->report, format_or_newest(message->format));
+    problems_name_unknown(&peer->report.problems);
     peer->at_us = now_us;
     if (report->trials_wanted > manager->upstreams.wanted)
         manager->upstreams.wanted = report->trials_wanted;

@@ -22,7 +22,6 @@ SEARCH = re.compile(rf"\b(strstr|strcasestr|strncmp|strcmp|memcmp)\(({ARGUMENT})
 MESSAGE = re.compile(r"problem|waiting\b|reason|refusals|failure|\bnote$|\bcause\b|\b(err|was|why)(->|\.)text")
 CONSTANT = re.compile(r'"|\b[A-Z]{2}[A-Z_]+\b|why_text')
 SCRIPT_SEARCH = re.compile(r"""(?:grep(?: -\w+)* |re\.\w+\(r)["']([^"']+)["']|["']([^"']+)["'] (?:not )?in """)
-OLDER = "src/core/problems/older_problems.c"
 FIXED = "src/base/fixed_words.h"
 COMMENT_OR_STRING = re.compile(rf"/\*.*?\*/|'(?:\\.|[^'\\])'|({STRING})", re.S)
 RAISES = re.compile(rf'\b(?:problems|notes)_add\(\s*[^,]+,\s*PROBLEM_(\w+),((?:{STRING}|[^";])*);')
@@ -62,7 +61,7 @@ def check_table(sources):
 
 def find_searches(sources):
     """Yields the file and the sought text of each suspect search. A macro is followed by its value."""
-    code = "".join(text for path, text in sources.items() if path != OLDER)
+    code = "".join(sources.values())
     macros = dict(re.findall(rf"#define (\w+)[\s\\]+({STRING})", code))
     fixed = re.findall(r"#define (\w+) ", sources[FIXED])
     printed = re.sub(r'"\s+"', "", re.sub(rf"strlen\({STRING}\)|/\*.*?\*/", "", SEARCH.sub("", code), flags=re.S))
@@ -71,7 +70,7 @@ def find_searches(sources):
         return re.search(r"[a-z]{2} [a-z]|rmctl ", words) and words in printed
 
     for path, text in sources.items():
-        for function, within, sought in SEARCH.findall(text) if path not in (OLDER, FIXED) else ():
+        for function, within, sought in SEARCH.findall(text) if path != FIXED else ():
             looks_into = MESSAGE.search(within) and (CONSTANT.search(sought) or function.endswith("str"))
             if looks_into or sought in fixed or (function != "strcmp" and is_own(macros.get(sought, sought).strip('"'))):
                 yield f"{path} {' '.join(sought.split())} {macros.get(sought, '')}".strip()
@@ -126,7 +125,7 @@ def find_sought(sources):
         if path == "src/core/problems/problems.c" or path.endswith((".h", ".def")):
             continue
         names = re.findall(rf"problems_named\({ARGUMENT},\s*({ARGUMENT})\)", text)
-        if not path.startswith(("src/view/", OLDER)):
+        if not path.startswith("src/view/"):
             names += re.findall(r"(?:->|\.)name [!=]= (PROBLEM_\w+)", text)
         yield from ((path, name.strip()) for name in names)
 

@@ -1,8 +1,8 @@
 /*
  * mentions.h - the endings of reported sentences that mention a command. Status replaces each by a checked offer.
  *
- * A member mentions these commands instead of passing them as advice, because a 0.6.0 member would offer such advice
- * for pasting without any check. Released programs send exactly these words, so the words must never change.
+ * These commands travel as words of the sentence, and not as advice. Members of 0.9.0 send and look for exactly these
+ * words, so they are part of the protocol.
  */
 #ifndef RAFTMGR_CORE_PROBLEMS_MENTIONS_H
 #define RAFTMGR_CORE_PROBLEMS_MENTIONS_H

@@ -172,6 +172,28 @@ void problems_add_about(struct problems *problems, const struct problems *found,
     }
 }
 
+void problems_name_unknown(struct problems *problems)
+{
+    static const enum problem_name of_kinds[PROBLEM_KINDS] = {
+        [PROBLEM_KIND_LOGIN] = PROBLEM_OWN_LOGIN_FAILS,
+        [PROBLEM_KIND_SETTINGS] = PROBLEM_CONFIG_ERROR,
+        [PROBLEM_KIND_REPLAY_PAUSED] = PROBLEM_REPLAY_PAUSED,
+        [PROBLEM_KIND_PARAMETERS] = PROBLEM_REPLAY_NEEDS_PARAMETER,
+        [PROBLEM_KIND_NO_REWIND] = PROBLEM_HINTS_NOT_ACTIVE,
+        [PROBLEM_KIND_RESTART] = PROBLEM_RESTART_PENDING,
+        [PROBLEM_KIND_UPSTREAM] = PROBLEM_COULD_NOT_FOLLOW,
+        [PROBLEM_KIND_POOLER] = PROBLEM_POOLER_FAILS,
+        [PROBLEM_KIND_ARCHIVE] = PROBLEM_ARCHIVE_COMMAND_HANGS,
+        [PROBLEM_KIND_ROOM] = PROBLEM_TOO_FEW_SENDERS,
+        [PROBLEM_KIND_UNARCHIVED] = PROBLEM_UNARCHIVED_WAL_MISSING,
+        [PROBLEM_KIND_NOTE] = PROBLEM_OTHER_NOTE,
+    };
+
+    for (struct problem *problem = problems->list; problem < problems->list + problems->count; problem++)
+        if (problem->name == PROBLEM_NONE)
+            problem->name = of_kinds[problem->kind] != PROBLEM_NONE ? of_kinds[problem->kind] : PROBLEM_OTHER;
+}
+
 uint32_t problem_digest(const char *options)
 {
     uint32_t digest = UINT32_C(2166136261); /* FNV-1a */

@@ -19,7 +19,6 @@ struct problem {
     /* The command is not stored twice, because reports are copied often. */
     uint32_t command_at; /* where the next step begins in the text, which it ends; 0: there is none */
     bool runs_here;      /* the command must run on the host of the member that reports it */
-    /* Format 6. older_problems.h derives both for the reports of earlier releases. */
     enum problem_name name;
     /* problem_digest() of the options of `rmctl archive repair` that it advises, or the code of a loss; 0: none */
     uint32_t repair;
@@ -43,6 +42,8 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
 void problems_add_as(struct problems *problems, enum problem_name name, enum problem_kind kind, const char *text);
 /* Appends all problems of `found`, which concern this other node. */
 void problems_add_about(struct problems *problems, const struct problems *found, int32_t node_id);
+/* A later release may report a problem whose name this one lacks. Gives each of these a name by its kind. */
+void problems_name_unknown(struct problems *problems);
 /* A number other than 0 that stands for these options of a command. They end at a double quote, if there is one. */
 uint32_t problem_digest(const char *options);
 /* The next step of a problem that this node reports. Its command is empty if there is none. */
