@@ -33,12 +33,9 @@ static inline void answer(struct report *report, int32_t node_id, enum wal_match
 static inline void begin_standby(enum pg_state state)
 {
     active(&bench.cluster);
-    other = (struct report){ .node_id = A,
-                             .token = bench.cluster.token,
-                             .pg_state = PG_PRIMARY,
-                             .timeline = known.timeline,
-                             .end = { 5000 },
-                             .release.format_max = FORMAT_NEWEST };
+    other = (struct report){
+        .node_id = A, .token = bench.cluster.token, .pg_state = PG_PRIMARY, .timeline = known.timeline, .end = { 5000 }
+    };
     view = standby_view(&bench.cluster, B, &other);
     view.pg = (struct pg_status){ .state = state,
                                   .timeline = known.timeline,

@@ -124,10 +124,10 @@ static void the_room_holds_the_most_rules(void)
         (void)snprintf(rule, sizeof rule, "host db user%04d all trust", i);
         CU_ASSERT_FATAL(shared_inherit_rule(&shared, rule) && shared_inherit_rule(&shared, rule));
     }
-    CU_ASSERT(shared_is_sound(&shared) && shared_has_room(&shared, 4) && !shared_has_room(&shared, 3));
+    CU_ASSERT(shared_is_sound(&shared) && shared_has_room(&shared));
     for (const char *at = shared.text; (at = shared_next_rule(at, &row)) != NULL; count++)
         CU_ASSERT_EQUAL(strtol(row.value + strlen("host db user"), NULL, 10), count);
-    CU_ASSERT(count == SHARED_RULES_MAX && shared_inherit_rule(&shared, "host more") && !shared_has_room(&shared, 4));
+    CU_ASSERT(count == SHARED_RULES_MAX && shared_inherit_rule(&shared, "host more") && !shared_has_room(&shared));
 }
 
 /* A snapshot comes from another member. */

@@ -16,14 +16,13 @@
 
 /* --- filling messages --------------------------------------------------------------------------------------------- */
 
-static void fill_history(struct history *history, uint32_t format)
+static void fill_history(struct history *history)
 {
     memset(history, 0, sizeof *history);
     history->count = number_to(HISTORY_MAX);
     for (uint32_t i = 0; i < history->count; i++) {
         FILL2(&history->rows[i], timeline, end);
-        if (format >= 3)
-            FILL(&history->rows[i], stamp);
+        FILL(&history->rows[i], stamp);
     }
 }
 
@@ -107,7 +106,7 @@ static void fill_report(struct report *report, uint32_t format)
     report->pg_state = (enum pg_state)number_to(PG_PRIMARY);
     report->trouble = (enum trouble)number_to(TROUBLE_NO_SPACE);
     report->acting = (enum act_kind)number_to(ACT_RECEIVE);
-    fill_history(&report->history, format);
+    fill_history(&report->history);
     report->walsender_count = number_to(MEMBERS_MAX);
     for (uint32_t i = 0; i < report->walsender_count; i++) {
         FILL2(&report->walsenders[i], node_id, flushed);
@@ -117,13 +116,13 @@ static void fill_report(struct report *report, uint32_t format)
     }
     fill_fence(&report->fence);
     fill_text(report->waiting, sizeof report->waiting);
-    report->problems.count = number_to(format >= 2 ? PROBLEMS_MAX : 6);
+    report->problems.count = number_to(PROBLEMS_MAX);
     for (uint32_t i = 0; i < report->problems.count; i++) {
-        report->problems.list[i].kind = number_to(format >= 2 ? PROBLEM_KINDS - 1 : PROBLEM_KIND_ROOM);
+        report->problems.list[i].kind = number_to(PROBLEM_KINDS - 1);
         report->problems.list[i].node_id = (int32_t)number_to(MEMBERS_MAX);
         fill_text(report->problems.list[i].text, sizeof report->problems.list[i].text);
-        report->problems.list[i].command_at = format >= 5 ? number_to(TEXT_SIZE - 1) : 0;
-        report->problems.list[i].runs_here = format >= 5 && number_to(1);
+        report->problems.list[i].command_at = number_to(TEXT_SIZE - 1);
+        report->problems.list[i].runs_here = number_to(1);
     }
     report->daemon_pid = (int32_t)number_to(1000000);
     FILL2(report, trials_wanted, trials_done);
@@ -134,11 +133,8 @@ static void fill_report(struct report *report, uint32_t format)
         report->reach.rows[i].link = (enum link_state)number_to(LINK_LOSSY);
         report->reach.rows[i].known = number_to(1);
     }
-    if (format >= 2)
-        fill_report_of_2(report);
-    report->restarts = format >= 3 && number_to(1);
-    if (format < 3)
-        return;
+    fill_report_of_2(report);
+    report->restarts = number_to(1);
     FILL2(&report->common, named, with_value);
     FILL2(&report->password, offered, current);
     FILL(&report->password, behind);
@@ -155,38 +151,31 @@ static void fill_report(struct report *report, uint32_t format)
     report->copy.backups[0] = (struct sent_backup){ 0, "a name", "an address", report->copy.progress };
     fill_service(&report->service, format);
     report->notifies = number_to(1);
-    if (format >= 4) {
-        FILL2(report, archived_on, archived);
-        FILL2(report, compared, differing.words[0]);
-        report->differing.count = 1 + number_to(IN_FORCE_WORDS - 1);
-        report->leaderless = number_to(1);
-        report->host_stops = number_to(1);
-        report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
-    }
-    if (format >= 5) {
-        FILL(&report->wal, whole_from);
-        FILL2(&report->wal.held, from, to);
-        fill_wal_check(&report->wal_check);
-        (void)text_copy(report->wait.name, sizeof report->wait.name, number_to(1) ? "primary_stalls" : "");
-        FILL(&report->wait, left_ms);
-        report->wait.clients_commit = number_to(1);
-        report->wait.doubt = (enum primary_doubt)number_to(DOUBT_WRITING);
-        report->fence.unserved = number_to(1);
-        fill_contact(&report->contact);
-        report->binaries = number_to(BINARIES_INCOMPATIBLE);
-    }
-    if (format >= 6)
-        fill_report_of_6(report);
-    if (format >= 7) {
-        fill_comparison_of_7(&report->comparison);
-        fill_logical_report(&report->wal);
-        report->prepares_stop = number_to(1);
-        report->watched = number_to(1);
-        report->checks_put_off = number_to(1);
-        report->stream_unproved = number_to(1);
-        report->closed = number_to(1);
-        report->common.http = number_to(15);
-    }
+    FILL2(report, archived_on, archived);
+    FILL2(report, compared, differing.words[0]);
+    report->differing.count = 1 + number_to(IN_FORCE_WORDS - 1);
+    report->leaderless = number_to(1);
+    report->host_stops = number_to(1);
+    report->silence = (struct silence_report){ number_to(1), 1, 2, { 3, 4, { { 5 }, 6, 7, number_to(1), true } } };
+    FILL(&report->wal, whole_from);
+    FILL2(&report->wal.held, from, to);
+    fill_wal_check(&report->wal_check);
+    (void)text_copy(report->wait.name, sizeof report->wait.name, number_to(1) ? "primary_stalls" : "");
+    FILL(&report->wait, left_ms);
+    report->wait.clients_commit = number_to(1);
+    report->wait.doubt = (enum primary_doubt)number_to(DOUBT_WRITING);
+    report->fence.unserved = number_to(1);
+    fill_contact(&report->contact);
+    report->binaries = number_to(BINARIES_INCOMPATIBLE);
+    fill_report_of_6(report);
+    fill_comparison_of_7(&report->comparison);
+    fill_logical_report(&report->wal);
+    report->prepares_stop = number_to(1);
+    report->watched = number_to(1);
+    report->checks_put_off = number_to(1);
+    report->stream_unproved = number_to(1);
+    report->closed = number_to(1);
+    report->common.http = number_to(15);
     if (format >= SLOTS_FORMAT)
         report->wal.more_logical = number_to(1);
     report->underway.adding = number_to(1);
@@ -200,12 +189,9 @@ static void fill_message(struct message *message, enum message_kind kind)
 {
     memset(message, 0, sizeof *message);
     message->kind = kind;
-    message->format = FORMAT_OLDEST + number_to(FORMAT_NEWEST - FORMAT_OLDEST);
+    message->format = FORMAT_OPERABLE + number_to(FORMAT_NEWEST - FORMAT_OPERABLE);
     if (kind == MESSAGE_REPORT) {
         fill_report(&message->report, message->format);
-    } else if (kind == MESSAGE_RELEASE) {
-        FILL(message, named.start_no);
-        fill_release(&message->named.release);
     } else if (kind == MESSAGE_LEASE_ASK) {
         FILL4(&message->ask, token, node_id, start_no, round);
         FILL2(&message->ask, length_us, lsn);
@@ -362,7 +348,7 @@ static void messages_come_back(void)
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
         struct err err;
 
-        fill_message(&message, (enum message_kind)(1 + i % MESSAGE_RELEASE));
+        fill_message(&message, (enum message_kind)(1 + i % MESSAGE_FORWARD));
         message_encode(&message, &bytes);
         CU_ASSERT_FATAL(!bytes.failed);
         memset(&decoded, 0x55, sizeof decoded);
@@ -408,10 +394,26 @@ static void damaged_snapshots_are_refused(void)
     survive_chance(redo_cluster);
 }
 
+static void an_outdated_message_is_told_from_a_damaged_one(void)
+{
+    static struct message message = { .kind = MESSAGE_LEASE_ASK, .format = FORMAT_OPERABLE };
+    AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
+
+    message_encode(&message, &bytes);
+    for (uint8_t format = 0; format <= FORMAT_NEWEST + 1; format++) {
+        bytes.bytes[0] = format;
+        CU_ASSERT_EQUAL(message_is_outdated(bytes.bytes, bytes.length), format >= 1 && format < FORMAT_OPERABLE);
+        CU_ASSERT_EQUAL(accepted(redo_message, bytes.bytes, bytes.length),
+                        format >= FORMAT_OPERABLE && format <= FORMAT_NEWEST);
+    }
+    CU_ASSERT_FALSE(message_is_outdated(bytes.bytes, 0));
+    CU_ASSERT_FALSE(accepted(redo_message, (const uint8_t[]){ FORMAT_NEWEST, 5 }, 2)); /* a kind that is not used */
+}
+
 static void damaged_messages_are_refused(void)
 {
     rand_seed(&chance, 6);
-    for (int kind = 1; kind <= MESSAGE_RELEASE; kind++) {
+    for (int kind = 1; kind <= MESSAGE_FORWARD; kind++) {
         struct message message;
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
 
@@ -576,6 +578,7 @@ static void no_field_is_new(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an outdated message is told from a damaged one", an_outdated_message_is_told_from_a_damaged_one },
     { "no struct has a field that codec and this test do not know", no_field_is_new },
     { "commands of all kinds come back as they were", commands_come_back },
     { "snapshots come back as they were", clusters_come_back },

@@ -35,9 +35,6 @@ static void a_missing_answer_is_no_mismatch(void)
     CU_ASSERT_EQUAL(decide(), ACT_NONE);
     now_us += 60 * SECOND_US;
     CU_ASSERT(decide() == ACT_START_STANDBY && plan.action.conf.upstream == A);
-    begin_standby(PG_STOPPED);
-    other.release.format_max = 5;
-    CU_ASSERT(decide() == ACT_START_STANDBY && plan.action.conf.upstream == A);
 }
 
 static void a_running_standby_leaves_a_bad_upstream(void)

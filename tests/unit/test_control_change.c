@@ -60,16 +60,6 @@ static void an_upgrade_needs_each_node_or_the_word_to_do_without(void)
     close_leads(fd);
 }
 
-static void an_older_format_refuses_both(void)
-{
-    int fd = begin();
-
-    served.manager.cluster.format = 2;
-    refuses(fd, UPGRADE(""), "needs format 3");
-    refuses(fd, RESTORE("\"target\":\"latest\""), "needs format 3");
-    close_leads(fd);
-}
-
 static void each_kind_of_target_is_told_apart(void)
 {
     static const struct {
@@ -150,9 +140,6 @@ static void a_drill_runs_on_a_standby_that_answers(void)
     int fd = begin();
     struct cluster *cluster = &served.manager.cluster;
 
-    cluster->format = 3;
-    refuses(fd, RESTORE("\"drill\":true"), "needs format 4");
-    cluster->format = FORMAT_NEWEST;
     silence(B);
     say(fd, RESTORE("\"drill\":true"));
     expect(fd, "");
@@ -166,7 +153,6 @@ static const struct unit_test tests[] = {
     { "an incomplete copy needs its own option", an_incomplete_copy_needs_its_own_option },
     { "a drill runs on a standby that answers", a_drill_runs_on_a_standby_that_answers },
     { "an upgrade needs each node, or the word to do without", an_upgrade_needs_each_node_or_the_word_to_do_without },
-    { "an older format refuses both", an_older_format_refuses_both },
     { "each kind of target is told apart", each_kind_of_target_is_told_apart },
     { "a restore is committed only by its code", a_restore_is_committed_only_by_its_code },
 };

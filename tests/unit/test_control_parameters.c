@@ -113,16 +113,11 @@ static const char *try_rule(void *ctx, const struct shared_parameter *row)
     return "an error in pg_hba.conf";
 }
 
-/* Version 0.1.0 would write the rule into postgresql.conf as a parameter. */
-static void a_rule_needs_format_2_and_postgresql(void)
+static void a_rule_needs_postgresql(void)
 {
     static const char add[] = "{\"command\":\"hba_set\",\"rule\":\"local  a b peer\"}\n";
     int fd = open_member();
 
-    served.manager.cluster.format = 1; /* try_parameter() would fail the test */
-    say(fd, add);
-    expect(fd, "REFUSED");
-    served.manager.cluster.format = 2;
     served.control.try_parameter = try_rule;
     say(fd, add);
     expect(fd, "REFUSED");
@@ -133,7 +128,7 @@ static void a_rule_needs_format_2_and_postgresql(void)
 }
 
 static const struct unit_test tests[] = {
-    { "a rule of pg_hba.conf needs format 2, and PostgreSQL's check", a_rule_needs_format_2_and_postgresql },
+    { "a rule of pg_hba.conf needs PostgreSQL's check", a_rule_needs_postgresql },
     { "nothing is proposed before PostgreSQL accepts it", nothing_is_proposed_before_postgresql_accepts },
     { "a parameter is set in any case of letters, and removed", a_parameter_is_removed },
     { "standbys keep their walsenders and slots", what_the_cluster_needs_is_kept },

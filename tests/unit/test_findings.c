@@ -21,7 +21,7 @@ static void begin(void)
 static const char *shown(enum problem_name name)
 {
     problems.count = 0;
-    findings_list_problems(&findings, true, &problems);
+    findings_list_problems(&findings, &problems);
     return problems_named(&problems, name) ? problems_named(&problems, name)->text : NULL;
 }
 
@@ -79,9 +79,6 @@ static void only_a_later_error_raises_a_finding_again(void)
     begin();
     CU_ASSERT(findings_note_error(&findings, "app", 100) && !findings_note_error(&findings, "app", 150));
     CU_ASSERT(SUSPECT(count(APP, 0, 0, 120)) && !shown(PROBLEM_CHECKSUM_FAILURES));
-    problems.count = 0;
-    findings_list_problems(&findings, false, &problems);
-    CU_ASSERT_EQUAL(problems.count, 0);
     CU_ASSERT(!SUSPECT(count(APP, 1, 10, 200)));
     CU_ASSERT(!findings_note_error(&findings, "app", 150) && !shown(PROBLEM_DATA_SUSPECT));
     CU_ASSERT(findings_note_error(&findings, "app", 300) && shown(PROBLEM_DATA_SUSPECT));

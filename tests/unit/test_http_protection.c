@@ -46,7 +46,6 @@ static struct http_comparison beside(uint32_t own, uint32_t first, uint32_t seco
         .is_new = true,
         .is_current = true,
         .has_waited = true,
-        .format = HTTP_PROTECTION_FORMAT,
         .peer_count = 3,
         .peers = { { "db1", false, first }, { "db2", false, second }, { "db3", true, witness } },
     };
@@ -104,9 +103,9 @@ static void it_waits_for_the_present_state(void)
 
     comparison.has_waited = false;
     expect(&comparison, true, NULL, NULL);
-    comparison.format = HTTP_PROTECTION_FORMAT - 1;
+    comparison.peer_count = 0;
     expect(&comparison, false, NULL, NULL);
-    comparison.is_current = false; /* the log of an upgraded cluster begins in an older format */
+    comparison.is_current = false; /* the log begins with the founder alone */
     expect(&comparison, true, NULL, NULL);
 }
 

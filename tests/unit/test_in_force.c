@@ -45,18 +45,18 @@ static void differences_are_named(void)
     static struct problems problems;
     const struct in_force own = { .on_command_line = "work_mem", .in_files = "jit", .commit_overruled = true };
 
-    in_force_list_problems(&own, &pg, false, false, &problems);
-    CU_ASSERT_EQUAL_FATAL(problems.count, 2);
+    in_force_list_problems(&own, &pg, false, &problems);
+    CU_ASSERT_EQUAL_FATAL(problems.count, 3);
     CU_ASSERT(strstr(problems.list[0].text, "work_mem") && strstr(problems.list[0].text, "rmctl restart NODE"));
     CU_ASSERT(strstr(problems.list[1].text, "jit") && problems.list[1].kind == PROBLEM_KIND_OTHER);
     problems.count = 0;
     pg.state = PG_STANDBY;
-    in_force_list_problems(&own, &pg, false, false, &problems);
+    in_force_list_problems(&own, &pg, false, &problems);
     CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, "rmctl restart --all"));
     pg.state = PG_PRIMARY;
     problems.count = 0;
     (void)text_copy(pg.pending_parameters, sizeof pg.pending_parameters, "work_mem");
-    in_force_list_problems(&own, &pg, true, false, &problems);
+    in_force_list_problems(&own, &pg, false, &problems);
     CU_ASSERT(problems.count == 2 && problems.list[1].kind == PROBLEM_KIND_NOTE);
 }
 
@@ -66,16 +66,16 @@ static void a_raised_value_is_a_note_only_in_a_standby_cluster(void)
     static struct problems problems;
     struct in_force own = { .raised_count = 1, .raised = { { "max_connections", 150 } } };
 
-    in_force_list_problems(&own, &pg, true, true, &problems);
+    in_force_list_problems(&own, &pg, true, &problems);
     CU_ASSERT_FATAL(problems.count == 1 && problems.list[0].kind == PROBLEM_KIND_NOTE);
     CU_ASSERT_STRING_EQUAL(problem_advice(&problems.list[0], "db1").command,
                            "rmctl config set --postgresql max_connections 150");
     problems.count = 0;
-    in_force_list_problems(&own, &pg, true, false, &problems);
+    in_force_list_problems(&own, &pg, false, &problems);
     CU_ASSERT(problems.count == 1 && strstr(problems.list[0].text, "max_connections: run \"rmctl restart --all"));
     problems.count = 0;
     (void)text_copy(own.on_command_line, sizeof own.on_command_line, "work_mem");
-    in_force_list_problems(&own, &pg, true, true, &problems);
+    in_force_list_problems(&own, &pg, true, &problems);
     CU_ASSERT(problems.count == 2 && problems_named(&problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN));
 }
 
@@ -87,13 +87,13 @@ static void a_delayed_standby_needs_no_restart_before_it_has_replayed_the_value(
     const struct in_force replayed = { .left_higher = "max_connections" };
     static const struct pg_status prompt = { .state = PG_STANDBY };
 
-    in_force_list_problems(&waits, &pg, true, false, &problems);
+    in_force_list_problems(&waits, &pg, false, &problems);
     CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_PARAMETER_AWAITS_DELAY);
     problems.count = 0;
-    in_force_list_problems(&replayed, &pg, true, false, &problems);
+    in_force_list_problems(&replayed, &pg, false, &problems);
     CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_PARAMETER_LEFT_HIGHER);
     problems.count = 0;
-    in_force_list_problems(&replayed, &prompt, true, false, &problems);
+    in_force_list_problems(&replayed, &prompt, false, &problems);
     CU_ASSERT(problems.count == 1 && problems.list[0].name == PROBLEM_SHARED_PARAMETER_OVERRIDDEN);
 }
 

@@ -76,8 +76,6 @@ static void the_primary_proposes_until_it_has_settled(void)
     CU_ASSERT_FALSE(proposes_after(""));
     CU_ASSERT_EQUAL(apply(agreed_end(&cluster)), APPLY_OK);
     CU_ASSERT_FALSE(proposes_after(""));
-    cluster.format = 4;
-    CU_ASSERT_FALSE(proposes_after("synchronous_standby_names"));
 }
 
 static const struct unit_test tests[] = {

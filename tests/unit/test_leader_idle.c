@@ -84,7 +84,7 @@ static void a_fence_needs_a_ready_standby(void)
     }
 }
 
-/* The server was started as a standby. An election follows, but in a pause a node of format 6 judges that itself. */
+/* The server was started as a standby. An election follows, but in a pause the node judges that itself. */
 static void a_former_standby_is_not_restarted(void)
 {
     for (int paused = 0; paused < 2; paused++) {
@@ -96,8 +96,6 @@ static void a_former_standby_is_not_restarted(void)
         CU_ASSERT_TRUE(leader_proposes(COMMAND_RESTART));
         report_of(A)->pg_was_primary = false;
         CU_ASSERT_EQUAL(leader_proposes(COMMAND_RESTART), paused != 0);
-        bench.cluster.format = 5;
-        CU_ASSERT_FALSE(leader_proposes(COMMAND_RESTART));
     }
 }
 

@@ -163,7 +163,6 @@ static struct report *begin_comparison(struct bench *bench)
     has_data(c, &bench->cluster, MISSED);
     c->fence.grants_over = true;
     c->comparison = (struct comparison_report){ .last = { c->fence.timeline, 11, c->fence.end }, .watched = true };
-    b->release.format_max = FORMAT_NEWEST;
     b->comparison.answers[0] = (struct wal_answer){ C, MATCH_SAME, c->comparison.last };
     return b;
 }
@@ -216,8 +215,6 @@ static void an_election_waits_for_no_needless_answer(void)
 
     begin_comparison(&bench)->comparison.watched = true;
     CU_ASSERT(leader_elects(&bench));
-    begin_comparison(&bench)->release.format_max = 6;
-    CU_ASSERT(leader_elects(&bench));
     (void)begin_comparison(&bench);
     bench.reports[index_of(&bench, C)].comparison.last.end.at = 0;
     CU_ASSERT(leader_elects(&bench));
@@ -246,7 +243,6 @@ static void an_election_waits_for_no_needless_answer(void)
     CU_ASSERT(leader_elects(&bench));
     has_data(a, &bench.cluster, HELD + 1); /* it has the most WAL, and has written that itself */
     a->fence.stopped = true;
-    a->release.format_max = FORMAT_NEWEST;
     (void)leader_elects(&bench);
     CU_ASSERT_EQUAL(ranking_lacks_answer(&bench.cluster, &bench.plan.members, &(struct ranking){ .furthest = A }), 0);
 }

@@ -69,9 +69,6 @@ static void grants_in_advance_serve_only_the_winner(void)
 
     agreed_four(&cluster, 1);
     agreed_do_fence(&cluster);
-    cluster.format = 4;
-    CU_ASSERT(!voter_grants(&cluster, true, ask_of(&cluster, B)));
-    cluster.format = 5;
     struct lease_ask of_a_primary = ask_of(&cluster, B);
     of_a_primary.lsn.at = 1000;
     CU_ASSERT(!voter_grants(&cluster, true, of_a_primary) && !voter_grants(&cluster, true, ask_of(&cluster, W)));

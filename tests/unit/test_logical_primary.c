@@ -128,10 +128,6 @@ static void nothing_is_listed_needlessly(void)
     CU_ASSERT_TRUE(pass(1) == 1 && cluster.slots.count == 1);
     view.pg.wal.slots[0].copies_rows = true; /* a dropped row would let a former primary drop the slot */
     CU_ASSERT_TRUE(pass(1) == 0 && cluster.slots.slots[0].fate == FATE_PRESENT);
-    agreed_four(&cluster, 1);
-    become(A, true);
-    cluster.format = 6;
-    CU_ASSERT_EQUAL(pass(1), 0);
 }
 
 static void a_dropped_slot_is_listed_until_its_copies_are_gone(void)
@@ -489,16 +485,6 @@ static void a_full_list_names_all_lost_slots_before_it_takes_a_new_one(void)
     CU_ASSERT(pass(1) == 1 && cluster.slots.count == FEW_SLOTS + 1 && slot_list_find(&cluster.slots, "sales"));
 }
 
-static void before_format_7_async_leaves_the_list_to_the_operator(void)
-{
-    for (int i = 0; i < 3; i++) {
-        begin(i > 0);
-        cluster.format = i < 2 ? 6 : 7;
-        (void)load_awaited();
-        CU_ASSERT_EQUAL(view.pg.conf.leaves_awaited, i == 1);
-    }
-}
-
 static void a_client_without_a_slot_is_no_standby(void)
 {
     begin(false);
@@ -561,7 +547,6 @@ static const struct unit_test tests[] = {
     { "a doubted copy of the extension goes, and stays reported", a_doubted_copy_goes_and_stays_reported },
     { "a copy of the extension is named unless it is decodable",
       a_copy_of_the_extension_is_named_unless_it_is_decodable },
-    { "before format 7 async leaves the list to the operator", before_format_7_async_leaves_the_list_to_the_operator },
     { "the list follows a removal and a new slot", the_list_follows_a_removal_and_a_new_slot },
     { "a standby does not cover by the settings of an older list",
       a_standby_does_not_cover_by_the_settings_of_an_older_list },

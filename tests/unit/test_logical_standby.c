@@ -31,7 +31,6 @@ static const char *state_after(int seconds)
     view.pg.at_us += seconds * SECOND;
     logical_observe_standby(&view, &cluster);
     standby = (struct report){ .receiver_streaming = true, .upstream = view.pg.conf.upstream };
-    standby.release.format_max = FORMAT_NEWEST;
     wal_report_make(&view.pg, &standby.wal);
     logical_report(&view, &standby.wal);
     members.members[0] =
@@ -74,9 +73,6 @@ static void a_copy_of_unknown_origin_is_kept_and_reported(void)
     begin(FATE_DROPPED);
     cluster.slots.count = 0;
     CU_ASSERT_TRUE(!logical_copies(&cluster, &view) && has_problem(PROBLEM_SLOT_ON_STANDBY));
-    cluster.format = 6; /* "rmctl slot forget" would be refused */
-    CU_ASSERT_TRUE(!logical_copies(&cluster, &view) && !has_problem(PROBLEM_SLOT_ON_STANDBY));
-    cluster.format = 7;
     view.pg.conf.copy_slots = true; /* the same primary had the slot a moment ago */
     CU_ASSERT_TRUE(logical_copies(&cluster, &view) && !has_problem(PROBLEM_SLOT_ON_STANDBY));
 }
@@ -371,7 +367,6 @@ static void status_expects_a_copy_only_if_nothing_prevents_it(void)
 {
     CU_ASSERT(COMING(UNCHANGED) && !COMING(original->failover = false) && !COMING(standby.wal.listed = false));
     CU_ASSERT(!COMING(standby.wal.more_logical = true) && !COMING(standby.receiver_streaming = false));
-    CU_ASSERT(COMING(standby.release.format_max = 7) && !COMING(standby.release.format_max = 6));
     CU_ASSERT(!COMING(problems_add(&standby.problems, PROBLEM_WAL_LEVEL_DIFFERS, "replica")));
     CU_ASSERT(STALE(DROPPED, UNCHANGED) && !STALE(LOST, UNCHANGED) && !STALE(DROPPED, cluster.slots.count = 0));
     CU_ASSERT(!STALE(DROPPED, standby.wal.slots[0].failover = false));
@@ -395,7 +390,7 @@ static enum slot_state state_beside(enum verdict verdict, const struct report *t
 
 static void a_slot_is_ready_if_each_candidate_has_a_copy(void)
 {
-    static struct report third = { .upstream = A, .wal.listed = true, .release.format_max = FORMAT_NEWEST };
+    static struct report third = { .upstream = A, .wal.listed = true };
 
     WITH(PRESENT, (void)state_after(1));
     CU_ASSERT(state_beside(VERDICT_READY, &third) == SLOT_STATE_NO_COPY && outlook.count == 1);

@@ -153,23 +153,6 @@ static void the_first_report_is_whole_even_while_a_disk_is_read(void)
     CU_ASSERT_EQUAL(manager->report.node_id, B);
 }
 
-static void an_earlier_format_carries_no_newer_field(void)
-{
-    static struct message sent;
-    static struct message received;
-
-    for (uint32_t format = 6; format <= 7; format++) {
-        AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
-        sent = (struct message){ .kind = MESSAGE_REPORT, .format = format };
-        sent.report.closed = sent.report.comparison.suspect = sent.report.wal.copies_overdue = true;
-        message_encode(&sent, &bytes);
-        CU_ASSERT_EQUAL_FATAL(message_decode(bytes.bytes, bytes.length, &received, NULL), 0);
-        CU_ASSERT_EQUAL(received.report.closed, format == 7);
-        CU_ASSERT_EQUAL(received.report.comparison.suspect, format == 7);
-        CU_ASSERT_EQUAL(received.report.wal.copies_overdue, format == 7);
-    }
-}
-
 static void a_host_that_reaches_nothing_calls_no_port_blocked(void)
 {
     begin(A);
@@ -335,7 +318,6 @@ static const struct unit_test tests[] = {
       the_running_action_is_reported_as_all_releases_know_it },
     { "trials and surveys that were put off are reported", trials_and_surveys_that_were_put_off_are_reported },
     { "the first report is whole even while a disk is read", the_first_report_is_whole_even_while_a_disk_is_read },
-    { "an earlier format carries no newer field", an_earlier_format_carries_no_newer_field },
     { "a host that reaches nothing calls no port blocked", a_host_that_reaches_nothing_calls_no_port_blocked },
     { "missing WAL is told once and without harmful advice", missing_wal_is_told_once_and_without_harmful_advice },
     { "only a logical slot that has left a standby is logged", only_a_logical_slot_that_has_left_a_standby_is_logged },

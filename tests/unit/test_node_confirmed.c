@@ -171,7 +171,6 @@ static void copied_wal_is_not_kept(void)
 
     for (size_t i = 0; i < ARRAY_LEN(cases); i++) {
         begin(C, 1);
-        cluster.format = 5;
         grow_under_fence(cases[i].reported, cases[i].source);
         elect(B);
         confirmed_observe_state(&view, &cluster, COMMAND_COUNT);
@@ -245,13 +244,10 @@ static void an_accepted_loss_is_none(void)
 static void the_finding_outlasts_its_evidence(void)
 {
     begin(C, 1);
-    cluster.format = 3;
     fail_over(B);
-    CU_ASSERT(keeps() && plan.command_count == 0);
+    CU_ASSERT_FATAL(keeps() && plan.command_count == 1 && plan.commands[0].kind == COMMAND_KEEP);
     view.primary = NULL;
     CU_ASSERT(keeps());
-    cluster.format = 4;
-    CU_ASSERT_FATAL(keeps() && plan.command_count == 1 && plan.commands[0].kind == COMMAND_KEEP);
     apply(agreed_keep(&cluster, C));
     view.confirmed = (struct confirmed){ 0 };
     CU_ASSERT(keeps() && plan.command_count == 0);
@@ -277,7 +273,6 @@ static struct pg_status status_with_walsender(uint64_t whole)
 static void begin_as_primary(uint32_t k, uint64_t whole)
 {
     begin(A, k);
-    cluster.format = 5;
     const struct pg_status seen = status_with_walsender(whole);
     confirmed_observe_status(&view, &cluster, &seen);
 }
@@ -329,7 +324,6 @@ static void a_later_election_hides_no_earlier_loss(void)
                 begin_as_primary(1, END);
             else
                 begin(C, 1);
-            cluster.format = 5;
             const struct timeline first = cluster.primary.timeline;
             fail_over(B);
             const struct timeline second = cluster.primary.timeline;

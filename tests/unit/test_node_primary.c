@@ -134,7 +134,6 @@ static void the_wait_for_standbys_begins_after_the_read(void)
 
     in_order();
     stop_with_complete_wal();
-    cluster.format = 5;
     view.pg.clean = false;
     view.wal.read_at_us = long_ago_us;
     view.acting = ACT_STOP;

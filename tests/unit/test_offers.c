@@ -239,8 +239,6 @@ static void a_cleanup_needs_a_working_copy(void)
     CU_ASSERT_STRING_EQUAL(command_for(C, PROBLEM_OLD_DATA_KEPT), CLEANUP_C);
     problems_add(&report_of(C)->problems, PROBLEM_CLEANUP_WOULD_FAIL, "it belongs to root");
     CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "can remove all of it"));
-    world.manager.cluster.format = command_since(COMMAND_REINIT) - 1;
-    CU_ASSERT(withholds(C, PROBLEM_OLD_DATA_KEPT, "all members are upgraded"));
     hear_problem(A, PROBLEM_OLD_DATA_KEPT, "old data" OLD_DATA_ENDING);
     CU_ASSERT_STRING_EQUAL(command_for(A, PROBLEM_OLD_DATA_KEPT), "rmctl node cleanup node1");
 }

@@ -147,8 +147,7 @@ static void a_switchover_needs_a_sound_cluster_and_primary(void)
     world_hear(&world, A, 0)->guard_armed = false;
     CU_ASSERT(fails_by(B, CONDITION_GUARD));
     problems_add(&world_hear(&world, A, 0)->problems, PROBLEM_ARCHIVE_COMMAND_HANGS, "archive_command does not return");
-    world.manager.cluster.format = 2;
-    CU_ASSERT(fails_by(B, CONDITION_NO_PROBLEM));
+    CU_ASSERT(fails_by(B, CONDITION_KINDS)); /* the stop ends that command */
 }
 
 static void a_switchover_needs_a_target_that_is_close_behind(void)

@@ -68,7 +68,6 @@ static void a_switchover_counts_from_the_signal_to_the_server(void)
     pass(1, false);
     bench.cluster.operation.kind = OPERATION_SWITCHOVER;
     struct report *primary = report(&bench, A);
-    primary->release.format_max = FORMAT_NEWEST;
     primary->pg_state = PG_PRIMARY;
     primary->acting = ACT_STOP;
     primary->pg_answering = primary->prepares_stop = true;
@@ -77,9 +76,6 @@ static void a_switchover_counts_from_the_signal_to_the_server(void)
     primary->prepares_stop = false;
     pass(3, false);
     CU_ASSERT_EQUAL(outage_total_us(&outage), 2 * SECOND);
-    primary->release.format_max = 6; /* it serves for as long as its server answers */
-    pass(1, false);
-    CU_ASSERT(outage_total_us(&outage) < SECOND);
 }
 
 /* The primary has served, unless this member has only just started. Returns its report, as of an earlier release. */

@@ -137,7 +137,7 @@ static void the_state_travels_in_spare_bits(void)
     static struct message sent;
     static struct message received;
 
-    for (uint32_t format = FORMAT_OLDEST; format <= FORMAT_NEWEST; format++) {
+    for (uint32_t format = FORMAT_OPERABLE; format <= FORMAT_NEWEST; format++) {
         AUTO(buf) plain = { .max = MESSAGE_BYTES_MAX };
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
         sent = (struct message){ MESSAGE_REPORT, format,

@@ -115,7 +115,6 @@ static void it_waits_until_servers_have_loaded_the_settings(void)
     bench.cluster.shared.version = 7;
     struct report *standby = report_of(B);
     standby->traits.surveys = true;
-    standby->release.format_max = FORMAT_NEWEST;
     CU_ASSERT_EQUAL(count_waits(B), 1);
     standby->compared = 7;
     CU_ASSERT_EQUAL(count_waits(0), 0);

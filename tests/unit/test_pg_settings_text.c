@@ -281,16 +281,17 @@ static void the_extension_gets_the_same_standbys(void)
     }
 }
 
-static void the_operators_list_stays_until_raftmgr_can_keep_one(void)
+static void raftmgr_sets_the_list_of_awaited_slots(void)
 {
     const struct settings_extra extra = { .major = 16, .has_extension = true };
 
-    for (int i = 0; i < 3; i++) {
-        struct pg_conf conf = { .leaves_awaited = i > 0 };
+    for (int i = 0; i < 2; i++) {
+        struct pg_conf conf = { 0 };
         AUTO(buf) text;
-        (void)text_copy(conf.awaited_slots, sizeof conf.awaited_slots, i == 2 ? "a" : "");
+        (void)text_copy(conf.awaited_slots, sizeof conf.awaited_slots, i == 1 ? "a" : "");
         render_settings(&conf, &extra, &text);
-        CU_ASSERT_EQUAL(!strstr((const char *)text.bytes, "pg_failover_slots.standby_slot"), i == 1);
+        CU_ASSERT_PTR_NOT_NULL(strstr((const char *)text.bytes,
+                                      i == 1 ? "slots.standby_slot_names = 'a'" : "slots.standby_slot_names = ''"));
     }
 }
 
@@ -318,8 +319,7 @@ static const struct unit_test tests[] = {
     { "from 17 on standbys copy logical slots of the primary", a_standby_copies_slots_from_the_primary_only },
     { "the extension gets the same standbys", the_extension_gets_the_same_standbys },
     { "from 19 on a shutdown does not wait for ever", from_19_a_shutdown_does_not_wait_for_ever },
-    { "the list of pg_failover_slots stays until raftmgr can keep one",
-      the_operators_list_stays_until_raftmgr_can_keep_one },
+    { "raftmgr sets the list of pg_failover_slots, also to an empty one", raftmgr_sets_the_list_of_awaited_slots },
 };
 
 const struct unit_suite suite_pg_settings_text = UNIT_SUITE("pg_settings_text", tests);

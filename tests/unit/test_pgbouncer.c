@@ -99,15 +99,15 @@ static void only_marked_pauses_are_ended(struct pgbouncer *bouncer, pid_t pid)
     (void)kill(pid, SIGUSR1);
     EXPECT_END(pgbouncer_check(bouncer), "");
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
-    EXPECT_END(pgbouncer_lead(bouncer, config, "", true), "");
+    EXPECT_END(pgbouncer_lead(bouncer, config, ""), "");
     CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_SETTLED);
-    EXPECT_END(pgbouncer_lead(bouncer, config, "", false), ""); /* an older release may have paused it */
-    CU_ASSERT(told.resumed && told.mark == POOLER_MARK_SETTLED);
+    (void)kill(pid, SIGUSR2);
+    EXPECT_END(pgbouncer_check(bouncer), "");
 
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
     (void)kill(pid, SIGUSR2); /* the mark is left, as if its PAUSE had not arrived */
     EXPECT_END(pgbouncer_check(bouncer), "");
-    EXPECT_END(pgbouncer_lead(bouncer, config, "", true), "");
+    EXPECT_END(pgbouncer_lead(bouncer, config, ""), "");
     EXPECT_END(pgbouncer_resume(bouncer, false), "");
     CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_PAUSING);
     (void)kill(pid, SIGUSR1);
@@ -132,12 +132,12 @@ static void a_pgbouncer_is_paused_and_led(void)
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
     EXPECT_END(pgbouncer_pause(bouncer, 5000), ""); /* an operator or an earlier daemon has paused it */
     (void)snprintf(other, sizeof other, "%s/it's.ini", directory);
-    EXPECT_END(pgbouncer_lead(bouncer, other, "", true), "could not load");
+    EXPECT_END(pgbouncer_lead(bouncer, other, ""), "could not load");
     CU_ASSERT_EQUAL(link(config, other), 0);
-    EXPECT_END(pgbouncer_lead(bouncer, other, "", true), "");
+    EXPECT_END(pgbouncer_lead(bouncer, other, ""), "");
     EXPECT_END(pgbouncer_check(bouncer), "");
     CU_ASSERT_STRING_EQUAL(told.config, other);
-    EXPECT_END(pgbouncer_lead(bouncer, "", "", true), "");
+    EXPECT_END(pgbouncer_lead(bouncer, "", ""), "");
     only_marked_pauses_are_ended(bouncer, pid);
     (void)kill(pid, SIGKILL);
     (void)waitpid(pid, NULL, 0);

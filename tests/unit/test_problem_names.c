@@ -137,10 +137,7 @@ static void lost_commits_are_shown_once_whoever_applies_keep_first(void)
 
     REPORTS(B, "commits_lost", world.manager.node.confirmed.missed = world.manager.node.directory = self->directory);
     self->kept = self->directory;
-    world.manager.cluster.format = 7;
     CU_ASSERT(reports("commits_lost"));
-    world.manager.cluster.format = 6;
-    CU_ASSERT_FALSE(reports("commits_lost"));
     CU_ASSERT_EQUAL(count_alarms(false, false), 1);
     CU_ASSERT_EQUAL(count_alarms(true, false), 1);
     CU_ASSERT_EQUAL(count_alarms(true, true), 0);

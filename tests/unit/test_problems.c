@@ -2,19 +2,18 @@
 #include "core/log/codec.h"
 
 #include "core/assess/last_copy.h"
-#include "core/problems/older_problems.h"
 #include "status_world.h"
 #include "unit.h"
 
 static struct message message, received;
 
 /* So many other problems, and then one refused connection to each of so many nodes. */
-static const struct problems *send_problems(uint32_t format, uint32_t others, int32_t refusals)
+static const struct problems *send_problems(uint32_t others, int32_t refusals)
 {
     struct problems *problems = &message.report.problems;
     AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
 
-    message = (struct message){ .kind = MESSAGE_REPORT, .format = format };
+    message = (struct message){ .kind = MESSAGE_REPORT, .format = FORMAT_NEWEST };
     for (uint32_t i = 0; i < others; i++)
         problems_add(problems, PROBLEM_OTHER, "problem %" PRIu32, i);
     problems_add(problems, PROBLEM_REPLAY_PAUSED, "replay is paused");
@@ -31,7 +30,7 @@ static const struct problems *send_problems(uint32_t format, uint32_t others, in
 
 static void the_seventh_problem_is_kept(void)
 {
-    const struct problems *problems = send_problems(2, 6, 7);
+    const struct problems *problems = send_problems(6, 7);
 
     CU_ASSERT(problems->count == 14 && problems->unlisted == 0);
     CU_ASSERT_PTR_NOT_NULL(problems_upstream(problems, 8));
@@ -39,21 +38,12 @@ static void the_seventh_problem_is_kept(void)
 
 static void a_flood_hides_no_decision(void)
 {
-    const struct problems *problems = send_problems(2, 500, MEMBERS_MAX - 1);
+    const struct problems *problems = send_problems(500, MEMBERS_MAX - 1);
 
     CU_ASSERT_EQUAL(problems->count + problems->unlisted, 500 + MEMBERS_MAX);
     CU_ASSERT_PTR_NOT_NULL(problems_obstacle(problems));
     for (int32_t node_id = 2; node_id <= MEMBERS_MAX; node_id++)
         CU_ASSERT_PTR_NOT_NULL(problems_upstream(problems, node_id));
-}
-
-static void an_older_member_gets_those_that_decide(void)
-{
-    const struct problems *problems = send_problems(1, 9, 2);
-
-    CU_ASSERT_EQUAL(problems->count, 6);
-    CU_ASSERT(problems_obstacle(problems) && problems_upstream(problems, 2) && problems_upstream(problems, 3));
-    CU_ASSERT_STRING_EQUAL(problems->list[3].text, "problem 0");
 }
 
 static void names_arrive_or_are_derived(void)
@@ -62,19 +52,13 @@ static void names_arrive_or_are_derived(void)
 
     for (enum problem_name name = PROBLEM_NONE; name < PROBLEM_NAMES; name++)
         CU_ASSERT_EQUAL(problem_find_name(problem_row(name)->name), name);
-    CU_ASSERT_EQUAL(send_problems(6, 1, 1)->list[2].name, PROBLEM_COULD_NOT_FOLLOW);
-    CU_ASSERT_EQUAL(send_problems(5, 2, 1)->list[3].name, PROBLEM_NONE);
-    (void)text_copy(report->problems.list[0].text, TEXT_SIZE,
-                    "Run \"rmctl archive repair DIRECTORY --take-out 0A\", or take");
-    (void)text_copy(report->waiting, TEXT_SIZE, "a rewind did not help: run \"rmctl node reinit NODE\"");
-    older_problems_name_report(report, 5);
-    CU_ASSERT_EQUAL(report->problems.list[0].repair, problem_digest("--take-out 0A"));
-    CU_ASSERT_EQUAL(report->problems.list[1].name, PROBLEM_OTHER);
+    CU_ASSERT_EQUAL(send_problems(2, 1)->list[3].name, PROBLEM_COULD_NOT_FOLLOW);
+    report->problems.list[0].name = report->problems.list[3].name = PROBLEM_NONE; /* names of a later release */
+    report->problems.list[1].name = PROBLEM_SERVER_ERROR;
+    problems_name_unknown(&report->problems);
+    CU_ASSERT_EQUAL(report->problems.list[0].name, PROBLEM_OTHER);
+    CU_ASSERT_EQUAL(report->problems.list[1].name, PROBLEM_SERVER_ERROR);
     CU_ASSERT_EQUAL(report->problems.list[3].name, PROBLEM_COULD_NOT_FOLLOW);
-    CU_ASSERT_EQUAL(report->no_stream, PROBLEM_STANDBY_DIVERGED);
-    CU_ASSERT_EQUAL(older_problem_name("does not stream from the primary: the standby is starting. If this persists, "
-                                       "rebuild it. Run: rmctl node reinit db2"),
-                    PROBLEM_OTHER);
 }
 
 static bool tells_of(const struct manager *manager, const char *text)
@@ -139,7 +123,7 @@ static void a_flood_hides_no_damaged_page(void)
     const struct member standby = { .node_id = 2 };
 
     for (size_t i = 0; i < ARRAY_LEN(floods); i++) {
-        primary.problems = *send_problems(2, floods[i], MEMBERS_MAX - 1);
+        primary.problems = *send_problems(floods[i], MEMBERS_MAX - 1);
         CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_OLD_DATA, &standby, NULL, &primary), LAST_COPY_NO);
         problems_add(&primary.problems, PROBLEM_CHECKSUM_FAILURES, "a page");
         CU_ASSERT_EQUAL(last_copy_find(GIVE_UP_OLD_DATA, &standby, NULL, &primary), LAST_COPY_OF_PAGES);
@@ -153,7 +137,7 @@ static void all_that_is_sought_fits_at_once(void)
                                                 PROBLEM_HBA_NOT_APPLIED,   PROBLEM_CONFIG_ERROR_BYPASSED };
     static struct problems problems;
 
-    problems = *send_problems(7, 500, MEMBERS_MAX - 1);
+    problems = *send_problems(500, MEMBERS_MAX - 1);
     for (enum problem_name name = PROBLEM_NAMES - 1; name > PROBLEM_NONE; name--)
         problems_add(&problems, name, "a problem");
     CU_ASSERT_EQUAL(problems.count + problems.unlisted, 500 + MEMBERS_MAX + PROBLEM_NAMES - 1);
@@ -186,17 +170,6 @@ static void a_full_list_only_counts_further_problems(void)
     CU_ASSERT(problems.unlisted > 0 && problems.count + problems.unlisted == PROBLEMS_MAX + 1);
 }
 
-/* Returns the repair that is derived from this sentence of a member with format 5. */
-static uint64_t find_older_repair(const char *beginning, const char *ending)
-{
-    struct problem *older = &received.report.problems.list[0];
-
-    (void)send_problems(5, 2, 1);
-    (void)text_print(older->text, TEXT_SIZE, "%s%s", beginning, ending);
-    older_problems_name_report(&received.report, 5);
-    return older->repair;
-}
-
 static void each_advised_repair_is_permitted(void)
 {
     static const char advice[] = "Run \"rmctl archive repair DIRECTORY --take-out 0A\", then \"rmctl restart NODE\"";
@@ -208,25 +181,18 @@ static void each_advised_repair_is_permitted(void)
     CU_ASSERT_EQUAL(problems.list[0].repair, problem_digest("--take-out 0A"));
     CU_ASSERT_EQUAL(problems.list[1].repair, problem_digest("--take-out 0A"));
     CU_ASSERT_EQUAL(problems.list[2].repair, 0);
-
-    static const char task[] = "a task of the last upgrade or restore keeps failing: ";
-    CU_ASSERT_EQUAL(find_older_repair(task, advice), problem_digest("--take-out 0A"));
-    CU_ASSERT_EQUAL(find_older_repair(task, "no room"), 0);
-    CU_ASSERT_EQUAL(find_older_repair("run ", "\"rmctl archive repair D --resume s\""), problem_digest("--resume s"));
-    CU_ASSERT_EQUAL(find_older_repair("cp: ", "unrecognized option --fast"), 0);
 }
 
 static const struct unit_test tests[] = {
     { "a flood of problems hides no damaged page, and is none itself", a_flood_hides_no_damaged_page },
     { "all problems that code looks for fit at once", all_that_is_sought_fits_at_once },
     { "each advised repair of the archive is permitted", each_advised_repair_is_permitted },
-    { "names arrive, or are derived for an older member", names_arrive_or_are_derived },
+    { "names arrive, or are derived from the kind", names_arrive_or_are_derived },
     { "empty advice marks no command, and surplus advice is only counted", advice_may_be_empty_or_surplus },
     { "a name conflict is told for minutes", a_name_conflict_is_told_for_minutes },
     { "wording: a closed fence is told with its cause", a_closed_fence_is_told_with_its_cause },
     { "the seventh problem is kept", the_seventh_problem_is_kept },
     { "a flood hides no decision", a_flood_hides_no_decision },
-    { "an older member gets those that decide", an_older_member_gets_those_that_decide },
     { "a full list only counts further problems", a_full_list_only_counts_further_problems },
 };
 const struct unit_suite suite_problems = UNIT_SUITE("problems", tests);

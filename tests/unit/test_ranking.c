@@ -543,33 +543,7 @@ static void of_equal_standbys_the_quickest_wins(void)
     CU_ASSERT_EQUAL(bench.ranking.winner, D);
 }
 
-/* C has asked for the next timeline behind a torn record, and B has some of it. */
-static void an_old_standby_does_not_rank_by_what_it_has_asked_for(void)
-{
-    static struct bench bench;
-
-    for (uint64_t replayed = 1000; replayed <= 1008; replayed += 8) {
-        struct assessment members;
-        fenced_bench(&bench, 1);
-        add_report(&bench, C, (struct lsn){ 9000 });
-        struct report *report = &bench.reports[index_of(&bench, C)];
-        report->release.format_max = 3;
-        report->pg_state = PG_STANDBY;
-        report->timeline = report->fence.timeline;
-        report->history = (struct history){ 1, { { { AGREED_TIMELINE - 1 }, { 1000 }, 0 } } };
-        report->replayed.at = replayed;
-        assess(&bench.cluster, bench.peers, &members);
-        const struct fence_report *fence = &assessment_member(&members, C)->fence;
-        CU_ASSERT_EQUAL(fence->timeline.no, replayed == 1000 ? AGREED_TIMELINE - 1 : AGREED_TIMELINE);
-        CU_ASSERT_EQUAL(fence->end.at, replayed == 1000 ? 1000 : 9000);
-        bench.cluster.members[index_of(&bench, C)].replication.apply_delay_ms = 60000; /* it may have confirmed all */
-        assess(&bench.cluster, bench.peers, &members);
-        CU_ASSERT(fence->timeline.no == AGREED_TIMELINE && fence->end.at == 9000);
-    }
-}
-
 static const struct unit_test tests[] = {
-    { "an old standby does not rank by what it has asked for", an_old_standby_does_not_rank_by_what_it_has_asked_for },
     { "of equal standbys, a running one with least to replay wins", of_equal_standbys_the_quickest_wins },
     { "the winner holds every acknowledged commit, over all small sets", the_winner_holds_every_acknowledged_commit },
     { "only the primary has commits that it wrote alone", only_the_primary_has_commits_that_it_wrote_alone },

@@ -97,26 +97,28 @@ static void a_member_gets_the_format_that_it_has(void)
 {
     begin_roll();
     send_report_to(B);
-    CU_ASSERT(sent.count == 2 && sent.kinds[0] == MESSAGE_RELEASE && sent.formats[0] == 1 && sent.formats[1] == 1);
+    CU_ASSERT(sent.count == 1 && sent.kinds[0] == MESSAGE_REPORT && sent.formats[0] == FORMAT_OPERABLE);
     hear(B, &release_this);
     send_report_to(B);
     CU_ASSERT(sent.count == 1 && sent.formats[0] == FORMAT_NEWEST);
-    hear(B, &(struct release){ 1, 2, "0.2.0" });
+    hear(B, &(struct release){ 1, 7, "0.7.0" });
     send_report_to(B);
-    CU_ASSERT(sent.count == 1 && sent.formats[0] == 2);
+    CU_ASSERT(sent.count == 1 && sent.formats[0] == 7);
     hear(B, &(struct release){ 1, 9, "9.0.0" });
     send_report_to(B);
     CU_ASSERT(sent.count == 1 && sent.formats[0] == FORMAT_NEWEST);
     manager_note_release(&world.manager, member_of(B)->raft_id, member_of(B)->start_no + 1, NULL); /* it went back */
     hear(B, &release_this);                                                                        /* a late message */
     send_report_to(B);
-    CU_ASSERT(sent.count == 2 && sent.formats[1] == 1);
+    CU_ASSERT(sent.count == 1 && sent.formats[0] == FORMAT_OPERABLE);
 }
 
 static void the_format_waits_for_every_member(void)
 {
     begin_roll();
+    hear(A, &(struct release){ 1, 1, "0.1.0" });
     hear(B, &release_this);
+    hear(C, &(struct release){ 1, 1, "0.1.0" });
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("the upgrade of raftmgr on node1, node3");
     upgrade_all();
@@ -203,13 +205,17 @@ static void a_host_that_goes_back_stops_the_upgrade(void)
 
 static void commands_are_written_in_the_agreed_format(void)
 {
+    const struct cluster *cluster = &world.manager.cluster;
     struct command command = { .kind = COMMAND_RESERVE };
 
     begin_roll();
+    world.manager.cluster.format = 7;
     manager_sign(&world.manager, &command);
-    CU_ASSERT_EQUAL(command.format, 1);
-    command.format = 2;
-    CU_ASSERT_EQUAL(proposal_check_format(&world.manager.cluster, &command, NULL), -(int)ERR_REFUSED);
+    CU_ASSERT(command.format == 7 && proposal_check(cluster, &command, command.raft_id, NULL) == 0);
+    command.format = 8;
+    CU_ASSERT_EQUAL(proposal_check(cluster, &command, command.raft_id, NULL), -(int)ERR_REFUSED);
+    command.kind = COMMAND_FORMAT;
+    CU_ASSERT_EQUAL(proposal_check(cluster, &command, command.raft_id, NULL), 0);
 }
 
 /* Format 1 has the former primary in a sentence only. */

@@ -123,8 +123,7 @@ static void nobody_joins_without_a_comparison(void)
     CU_ASSERT_EQUAL(ask(C, FORK), RETURNING_LATER);
     promote(3);
     CU_ASSERT_EQUAL(cluster.left.count, 0);
-    CU_ASSERT_EQUAL(ask(C, FORK), RETURNING_LATER);
-    cluster.format = FORMAT_NEWEST;
+    cluster.format = FORMAT_NEWEST; /* the conversion of a state that has no list of such nodes */
     CU_ASSERT_EQUAL(ask(C, FORK), RETURNING_NEWS);
 }
 

@@ -340,19 +340,6 @@ static void a_standby_that_flaps_proves_itself(void)
     CU_ASSERT_FALSE(is_on_probation(&flaps, SECOND, true, 1000, 1000));
 }
 
-static void an_older_format_has_only_the_default_limit(void)
-{
-    serve();
-    struct command command = agreed_by(&cluster, A, COMMAND_POLICY);
-    command.policy.policy = cluster.policy;
-    command.format = cluster.format = 3;
-    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), 0);
-    command.policy.policy.stall_timeout_ms = 5000;
-    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), -(int)ERR_REFUSED);
-    cluster.format = 4;
-    CU_ASSERT_EQUAL(proposal_check_format(&cluster, &command, NULL), 0);
-}
-
 static void a_tablespace_that_hangs_everywhere_is_not_left(void)
 {
     serve();
@@ -382,7 +369,6 @@ static const struct unit_test tests[] = {
     { "nothing ends sessions that commit", nothing_ends_sessions_that_commit },
     { "a switchover by hand is not undone", a_switchover_by_hand_is_not_undone },
     { "a standby that flaps proves itself", a_standby_that_flaps_proves_itself },
-    { "an older format has only the default limit", an_older_format_has_only_the_default_limit },
 };
 
 const struct unit_suite suite_stall = UNIT_SUITE("stall", tests);

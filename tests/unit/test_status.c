@@ -547,9 +547,6 @@ static void tells_who_has_no_key(void)
     struct cluster *cluster = &world.manager.cluster;
 
     world_make(&world);
-    cluster->format = 1;
-    expect_keys("key", 4, "format 2");
-    cluster->format = 2;
     cluster->members[0].keys.key.bytes[0] = cluster->members[3].keys.key.bytes[0] = 1;
     expect_keys("key", 2, "node2, node3 are known only by the secret");
     cluster->members[1].keys.key.bytes[0] = 1;

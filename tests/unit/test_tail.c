@@ -24,7 +24,6 @@ static struct report old;
 static void elect(void)
 {
     elected_b(&cluster);
-    cluster.format = 3;
     old = (struct report){ .node_id = A,
                            .token = cluster.token,
                            .pg_state = PG_STOPPED,
@@ -79,7 +78,6 @@ static void only_wal_that_continues_is_asked_for(void)
     NOT_ASKED(old.pg_state = PG_ABSENT);
     NOT_ASKED(old.fence = ((struct fence_report){ .token = cluster.token, .data = true, .end = { 1000 } }));
     NOT_ASKED(member->written_off = true);
-    NOT_ASKED(cluster.format = 2);
     NOT_ASKED(cluster.operation.kind = OPERATION_SWITCHOVER);
     NOT_ASKED(cluster.change.token = cluster.token);
     NOT_ASKED(cluster.generation.timeline_before.no = AGREED_TIMELINE);
@@ -91,7 +89,6 @@ static struct report candidate;
 static void stop_crashed(void)
 {
     elect();
-    cluster.format = 5;
     crashed = (struct node_view){ .node_id = A, .fence = { .token = cluster.token, .stopped = true } };
     crashed.pg.state = PG_STOPPED;
     candidate = (struct report){ .node_id = B, .fence = { .token = cluster.token, .data = true, .end = { 1000 } } };
@@ -110,7 +107,6 @@ static void only_a_final_tail_is_offered(void)
     CU_ASSERT(!OFFERED(candidate.fence.data = false));
     CU_ASSERT(!OFFERED(candidate.fence.token.no--));
     CU_ASSERT(!OFFERED(candidate.system_identifier++));
-    CU_ASSERT(!OFFERED(cluster.format = 4));
     CU_ASSERT(!OFFERED(cluster.operation.kind = OPERATION_SWITCHOVER));
 }
 

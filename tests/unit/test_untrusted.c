@@ -273,7 +273,7 @@ static void it_may_name_its_release_but_has_no_lease_or_wal(void)
     const struct {
         enum message_kind kind;
         bool counts;
-    } rows[] = { { MESSAGE_LEASE_ASK, false }, { MESSAGE_TAIL, false }, { MESSAGE_RELEASE, true } };
+    } rows[] = { { MESSAGE_LEASE_ASK, false }, { MESSAGE_TAIL, false }, { MESSAGE_REPORT, true } };
     char attempt[NAME_SIZE];
 
     begin();

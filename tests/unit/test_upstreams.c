@@ -177,10 +177,9 @@ static void a_standby_seldom_tries_its_own_upstream(void)
 }
 
 /* One trial has passed, and nobody looks at the status. */
-static void begin_unwatched(uint32_t format)
+static void begin_unwatched(void)
 {
     begin();
-    world.manager.cluster.format = format;
     world.manager.watched_until_us = 0;
     pass(0);
     expect_trial(B, "");
@@ -199,7 +198,7 @@ static void expect_all_at_once(void)
 
 static void trials_wait_for_a_minute_or_a_look(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     CU_ASSERT_EQUAL(trials, 0);
     pass(30);
     expect_all_at_once();
@@ -212,17 +211,20 @@ static void trials_wait_for_a_minute_or_a_look(void)
 
 static void a_fault_of_a_host_ends_the_wait(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     CU_ASSERT_FALSE(manager_is_watched(&world.manager, now_us));
     world.manager.report.service.hindered = HINDERED(LOGIN);
     CU_ASSERT(manager_is_watched(&world.manager, now_us));
 }
 
-static void failures_and_older_members_keep_the_pace(void)
+static void failures_keep_the_pace(void)
 {
-    begin_unwatched(6);
+    begin();
+    pass(0);
+    expect_trial(B, "");
+    pass(30);
     expect_trial(C, "no entry");
-    world.manager.cluster.format = FORMAT_NEWEST;
+    world.manager.watched_until_us = 0;
     pass(2);
     expect_trial(C, "no entry");
     pass(10);
@@ -233,7 +235,7 @@ static void failures_and_older_members_keep_the_pace(void)
 
 static void a_look_waits_only_briefly(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     CU_ASSERT_FALSE(manager_watch(&world.manager, now_us));
     world.manager.report.checks_put_off = true;
     CU_ASSERT(manager_watch(&world.manager, now_us));
@@ -253,16 +255,15 @@ static void a_failed_trial_is_repeated_after_two_seconds(void)
 
 static void a_switchover_a_large_cluster_and_the_first_trial_need_no_look(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     (void)manager_ask_for_trials(&world.manager);
     pass(0);
     expect_trial(C, "");
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     agreed_grow(&world.manager.cluster, D);
     pass(0);
     expect_trial(C, "");
     begin();
-    world.manager.cluster.format = FORMAT_NEWEST;
     world.manager.watched_until_us = now_us = 0; /* the host has just booted */
     pass(1);
     expect_trial(B, "");
@@ -270,14 +271,14 @@ static void a_switchover_a_large_cluster_and_the_first_trial_need_no_look(void)
 
 static void a_look_at_another_node_ends_the_wait(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     world_hear(&world, B, WORLD_NOW_US - now_us)->watched = true;
     CU_ASSERT(manager_is_watched(&world.manager, now_us));
 }
 
 static void a_look_does_not_wait_for_trials_that_cannot_run(void)
 {
-    begin_unwatched(FORMAT_NEWEST);
+    begin_unwatched();
     world.manager.report.checks_put_off = world.manager.report.contact.held_up = true;
     CU_ASSERT_FALSE(manager_watch(&world.manager, now_us));
     world.manager.report.contact.held_up = false;
@@ -288,7 +289,7 @@ static void a_look_does_not_wait_for_trials_that_cannot_run(void)
 static const struct unit_test tests[] = {
     { "trials wait for a minute, or until somebody looks", trials_wait_for_a_minute_or_a_look },
     { "a fault of a host ends the wait", a_fault_of_a_host_ends_the_wait },
-    { "failures and older members keep the pace", failures_and_older_members_keep_the_pace },
+    { "failures keep the pace", failures_keep_the_pace },
     { "a look at the status waits only briefly", a_look_waits_only_briefly },
     { "the other data nodes are tried one after the other", one_after_the_other },
     { "the only standby is tried as often as one of two", the_only_standby_is_tried_as_often_as_one_of_two },
