@@ -99,9 +99,6 @@ static int preserve_files_save_one(const struct pg_config *config, struct token 
     int failed = file_make_parents(file.copy.text, 0700 | FILE_SYNC, err);
     if (!failed)
         failed = tree_copy(file.path.text, file.copy.text, TREE_OWN_FILES, NULL, err);
-    /* Release 0.1 looks for a TLS file under the name of its setting, should it have to finish this rewind. */
-    if (!failed && preserve_files_is_tls(own))
-        (void)file_link(file.copy.text, preserve_files_kept(config, token, own->setting).text, 0, NULL);
     return failed;
 }
 
