@@ -55,6 +55,8 @@ struct consensus_config {         /* borrowed during consensus_open */
     bool has_led;                 /* until a planned restart a moment ago: it asks for votes at once */
 };
 
+typedef void consensus_logged_fn(void *ctx, const uint8_t *bytes, size_t length, bool state);
+
 struct consensus_callbacks {
     void *ctx;
     /*
@@ -73,7 +75,7 @@ struct consensus_callbacks {
      * During consensus_open: the state of the snapshot, if there is one, and then each entry that this node's log
      * holds. Nobody knows yet which of them are committed, so they are for people to read only. NULL: not wanted.
      */
-    void (*logged)(void *ctx, const uint8_t *bytes, size_t length, bool state);
+    consensus_logged_fn *logged;
     /* Role, term, leader or members changed: read consensus_status. The call is deferred, and may stand for several
      * changes. */
     void (*changed)(void *ctx);
@@ -93,6 +95,9 @@ bool consensus_exists(const char *directory);
 /* True when directory holds entries or a snapshot. A log never becomes empty again: if only term and vote are left,
  * the log was lost. */
 bool consensus_holds(const char *directory);
+
+/* Passes on what the callback `logged` would get, but locks and changes nothing. It may fail if the log is in use. */
+[[nodiscard]] int consensus_peek(const char *directory, consensus_logged_fn *logged, void *ctx, struct err *err);
 
 #define CONSENSUS_LOST "so this node must join again" /* in each such error */
 /*

@@ -109,6 +109,29 @@ static enum segment_state segment_judge(const char *path, size_t *ret_at)
     return SEGMENT_WHOLE;
 }
 
+int segment_read_entries(const char *path, void (*each)(void *ctx, unsigned type, struct cursor entry), void *ctx,
+                         struct err *err)
+{
+    AUTO(buf) file = { .max = SEGMENT_BYTES_MAX };
+    int failed = file_read(path, &file, err);
+
+    for (size_t at = WORD; !failed && at < file.length;) {
+        const struct batch batch = segment_read_batch(&file, at, false);
+        if (!batch.data_good)
+            break;
+        struct cursor header = cursor_of(file.bytes + at + WORD, batch.end - at - WORD);
+        const uint64_t count = cursor_u64(&header);
+        for (at += WORD + WORD + count * ENTRY_HEADER; header.at < WORD + count * ENTRY_HEADER;) {
+            (void)cursor_u64(&header);
+            const unsigned type = cursor_u32(&header) & UINT8_MAX;
+            const uint32_t length = cursor_u32(&header);
+            each(ctx, type, cursor_of(file.bytes + at, length));
+            at += length;
+        }
+    }
+    return failed;
+}
+
 int open_segments_check(const char *directory, struct err *err)
 {
     static const char prefix[] = "open-";

@@ -21,6 +21,7 @@
 #include "daemon/resident.h"
 #include "daemon/restart.h"
 #include "daemon/run.h"
+#include "daemon/upgrade_check.h"
 #include "guard/launch.h"
 #include "pg/connections/required_files.h"
 #include "pg/node_config.h"
@@ -38,12 +39,13 @@
 
 static void main_print_usage(FILE *to)
 {
-    (void)fputs("usage: raftmgrd -f FILE [--check-config]\n"
+    (void)fputs("usage: raftmgrd -f FILE [--check-config | --check-upgrade]\n"
                 "\n"
                 "Runs in the foreground; events go to standard error as one line each.\n"
                 "\n"
                 "  -f, --config-file FILE   the configuration, raftmgr.conf\n"
                 "      --check-config       read and check the configuration, then end\n"
+                "      --check-upgrade      check whether this release may replace the installed one, then end\n"
                 "  -V, --version            print the version\n"
                 "  -?, --help               print this\n"
                 "\n"
@@ -255,13 +257,14 @@ static int main_run_daemon(struct daemon *daemon, char *const *argv)
 static const struct option long_options[] = {
     { "config-file", required_argument, NULL, 'f' },
     { "check-config", no_argument, NULL, 'c' },
+    { "check-upgrade", no_argument, NULL, 'u' },
     { "version", no_argument, NULL, 'V' },
     { "help", no_argument, NULL, 'h' },
     { NULL, 0, NULL, 0 },
 };
 
 /* Returns -1 to continue, otherwise the exit status. */
-static int read_arguments(int argc, char **argv, const char **ret_path, bool *ret_check)
+static int read_arguments(int argc, char **argv, const char **ret_path, bool *ret_check, bool *ret_upgrade)
 {
     int option;
 
@@ -273,6 +276,9 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
             break;
         case 'c':
             *ret_check = true;
+            break;
+        case 'u':
+            *ret_upgrade = true;
             break;
         case 'V':
             (void)printf("raftmgrd %s\n", RAFTMGR_VERSION);
@@ -288,7 +294,7 @@ static int read_arguments(int argc, char **argv, const char **ret_path, bool *re
             return err_exit_status(ERR_USAGE);
         }
     }
-    if (!*ret_path || optind < argc) {
+    if (!*ret_path || optind < argc || (*ret_check && *ret_upgrade)) {
         main_print_usage(stderr);
         return err_exit_status(ERR_USAGE);
     }
@@ -406,11 +412,34 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
     return failed;
 }
 
+/* Returns the exit status. Root first becomes the user who can change the files that it would read. */
+static int main_check_upgrade(struct daemon *daemon, const char *path)
+{
+    struct err err = { 0 };
+    int failed = node_config_path(path, daemon->config_path, &err);
+
+    if (!failed && geteuid() == 0)
+        failed = main_leave_root(path_user_of_config(daemon->config_path), &err);
+    main_name_cluster(daemon->config_path);
+    if (!failed)
+        failed = read_settings(daemon, true, &daemon->settings, &err);
+    if (!failed && geteuid() == 0)
+        failed = main_leave_root(path_user_find(daemon->settings.state_directory), &err);
+    if (!failed)
+        failed = upgrade_check(&daemon->settings, &err);
+    if (failed)
+        main_print("ERROR", err.text);
+    else
+        (void)puts("this host may be upgraded to raftmgr " RAFTMGR_VERSION);
+    return failed ? err_exit_status(err.code) : 0;
+}
+
 int main(int argc, char **argv)
 {
     static struct daemon daemon;
     const char *path = NULL;
     bool check = false;
+    bool upgrade = false;
     struct err err = { 0 };
 
     no_core_begin();
@@ -420,9 +449,11 @@ int main(int argc, char **argv)
     daemon.has_led = restart_has_led();
     identity_keeper_begin();
     daemon.begun_us = clock_boot_us();
-    int status = read_arguments(argc, argv, &path, &check);
+    int status = read_arguments(argc, argv, &path, &check, &upgrade);
     if (status >= 0)
         return status;
+    if (upgrade)
+        return main_check_upgrade(&daemon, path);
     int failed = main_load_settings(&daemon, path, check, &err);
     if (failed)
         return err_exit_status(err.code);

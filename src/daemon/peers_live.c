@@ -138,8 +138,10 @@ static void peer_message(void *ctx, const struct net_hello *from, const uint8_t 
 
     if (daemon->closing || !daemon->consensus)
         return;
-    if (message_is_outdated(bytes, length))
+    if (message_is_outdated(bytes, length)) {
+        manager_note_earlier(daemon->manager, from->raft_id, clock_boot_us());
         return;
+    }
     if (message_decode(bytes, length, &message, &err) < 0) {
         (void)unreadable_note(&daemon->unreadable, from->raft_id, err.text, clock_boot_us());
         return;

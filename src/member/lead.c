@@ -12,6 +12,8 @@ static void propose_as_leader(struct manager *manager, struct command *command, 
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     manager_sign(manager, command);
+    if (!manager->node.hello) /* only the conversion is proposed then */
+        command->start_no = border_find_start_no(&manager->cluster, command->raft_id);
     command_encode(command, &bytes);
     assert(!bytes.failed);
     if (!manager_may_propose(manager, command, manager->node.raft_id, now_us))

@@ -8,6 +8,7 @@
  */
 #include "member/parts.h"
 
+#include "base/log.h"
 #include "base/memory.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
@@ -106,6 +107,8 @@ int manager_submit(struct manager *manager, struct command *command, int64_t now
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
     struct message message = { .kind = MESSAGE_FORWARD };
 
+    if (!manager->node.hello && border_holds(&manager->cluster))
+        return err_set(err, ERR_REFUSED, "the cluster has not been converted yet: look at \"rmctl status\"");
     manager_sign(manager, command);
     command_encode(command, &bytes);
     if (bytes.failed)
@@ -148,13 +151,17 @@ static void begin_anew(struct manager *manager, const struct member *self, int64
         manager->hello_at_us = now_us;
 }
 
-/* A log of format 0 takes no newer command before FORMAT. Only newer programs have elected this leader (format0.h). */
-static void end_format0(struct manager *manager, int64_t now_us)
+static void tell_border(struct manager *manager)
 {
-    struct command command = { .kind = COMMAND_FORMAT, .format = 2 };
+    const struct cluster *cluster = manager_known_cluster(manager);
+    char text[2 * TEXT_SIZE] = "the cluster is converted as soon as all running daemons have this release";
 
-    if (manager->lead.raft.leader && manager_submit(manager, &command, now_us, NULL) == 0)
-        manager->hello_at_us = now_us;
+    if (manager->border_told || manager->node.hello || !border_holds(cluster))
+        return;
+    manager->border_told = true;
+    if (!border_is_prepared(cluster))
+        border_describe_step(cluster, text, sizeof text);
+    manager_event(manager, EVENT_UPGRADE_WAITS, "node=%d text=%s", manager->node.node_id, log_quoted(text).text);
 }
 
 /*
@@ -182,10 +189,8 @@ static void say_hello(struct manager *manager, int64_t now_us)
 
     if (manager->node.hello || !self || (manager->hello_at_us != 0 && now_us - manager->hello_at_us < HELLO_EVERY_US))
         return;
-    if (manager->cluster.origin == ORIGIN_FORMAT0_OPEN) {
-        end_format0(manager, now_us);
+    if (border_holds(&manager->cluster))
         return;
-    }
     if (epoch_is_newer(manager->config.epoch, manager->cluster.epoch)) {
         begin_anew(manager, self, now_us);
         return;
@@ -377,6 +382,7 @@ int64_t manager_turn(struct manager *manager, int64_t now_us)
     if (manager_is_held_up(manager, now_us))
         manager->node.service.steady_since_us = now_us; /* it has tried nothing meanwhile */
     manager->turned_at_us = now_us;
+    tell_border(manager);
     say_hello(manager, now_us);
     manager_link_reports(manager, now_us);
     manager_heed_witnesses(manager, now_us);

@@ -44,6 +44,7 @@ struct manager_snapshot {
     const struct assessment *members; /* as of the last turn */
     const struct lease_voter *voter;
     const struct releases *releases;
+    const struct border_memory *border;
     const struct report *report;           /* the newest own report */
     const struct pg_result *failed_action; /* the newest one, until an action succeeds; NULL: none */
     const struct traits *traits;           /* of its server; NULL: it has none */
@@ -100,6 +101,8 @@ void manager_proposed(struct manager *manager, uint64_t ticket, bool committed, 
 struct admit_answer manager_admit(const struct manager *manager, const struct admit_call *call, int64_t now_us);
 /* A message of another daemon. It is dropped if the sender is not a member, or claims to be another member. */
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us);
+/* A message of that daemon has a format below FORMAT_OPERABLE, so it runs an earlier release. */
+void manager_note_earlier(struct manager *manager, uint64_t raft_id, int64_t now_us);
 /* That member is an untrusted witness, by the applied state or by this member's log. */
 bool manager_distrusts(const struct manager *manager, uint64_t raft_id);
 /* If it is one: tells by an event and a problem what it has tried, such as "a request for a password". */

@@ -12,6 +12,7 @@ struct manager_snapshot manager_snapshot(const struct manager *manager)
         .members = &manager->leader_plan.members,
         .voter = &manager->voter,
         .releases = &manager->lead.releases,
+        .border = &manager->lead.border,
         .report = &manager->report,
         .failed_action = manager->failed_action.code != 0 ? &manager->failed_action : NULL,
         .traits = manager->traits,

@@ -102,6 +102,7 @@ struct manager {
     struct attempt attempts[ATTEMPTS_MAX];
     int64_t mark_at_us; /* when a mark that could not be saved is tried again */
     bool split_told;
+    bool border_told;
     int64_t forwarded_us[MEMBERS_MAX]; /* by index: up to when an untrusted witness has used up its commands */
     uint64_t action_id;
     int64_t refusal_at_us;            /* last event about a command that may not be proposed; 0: never */

@@ -63,6 +63,7 @@ static void take_report(struct manager *manager, uint64_t from_raft_id, const st
     const struct report *report = &message->report;
     struct received_report *peer = report_find_slot(manager, from_raft_id);
 
+    border_observe(&manager->lead.border, from_raft_id, report->release.format_min < FORMAT_OPERABLE, now_us);
     if (!peer)
         return;
     /* A later start that has fallen silent may have been that of a copy of the host, so the original counts again. */
@@ -124,6 +125,11 @@ static void take_forward(struct manager *manager, uint64_t from_raft_id, const s
         manager_propose_for_untrusted(manager, &command, now_us);
     else
         manager->ports.propose(manager->ports.ctx, message->forward.bytes, message->forward.length, 0);
+}
+
+void manager_note_earlier(struct manager *manager, uint64_t raft_id, int64_t now_us)
+{
+    border_observe(&manager->lead.border, raft_id, true, now_us);
 }
 
 void manager_message(struct manager *manager, uint64_t from_raft_id, const struct message *message, int64_t now_us)

@@ -143,12 +143,14 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
         return facts->join_problem;
     if (standing == STANDING_UNFOUNDED)
         return overview_wait_for_cluster(facts, ret_text, ret_advice);
-    if (standing != STANDING_REMOVED && status_cluster(facts)->origin == ORIGIN_FORMAT0_OPEN)
-        return status_cluster(facts)->pause == PAUSE_ON
-                   ? "the upgrade from format 0: the other hosts run an older raftmgr, or none. Install this version "
-                     "on them"
-                   : "the upgrade from format 0, but failover was not paused: run \"rmctl pause\" on a host with the "
-                     "older raftmgr, then install this version on all hosts";
+    if (!known && border_holds(status_cluster(facts))) {
+        if (overview_wait_for_conversion(facts, ret_text))
+            *ret_advice = overview_advise_takeover(facts);
+        if (ret_advice->command[0])
+            advice_print(ret_text + strlen(ret_text), NOTE_SIZE - strlen(ret_text), ret_advice,
+                         ". If they are permanently lost, run");
+        return ret_text;
+    }
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
         return facts->join_problem[0]                         ? facts->join_problem
                : manager_snapshot(facts->manager).node->stays ? "its admission by the node that was promoted by force"

@@ -38,6 +38,46 @@ static void upgrade_add_reasons(struct overview *overview)
                                                                             : "the Raft leader");
 }
 
+static void upgrade_name_standing(const struct status_facts *facts, enum border_standing standing, char *ret_names,
+                                  size_t size)
+{
+    const struct manager_snapshot manager = manager_snapshot(facts->manager);
+    const struct cluster *cluster = status_cluster(facts);
+
+    ret_names[0] = '\0';
+    for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
+        if (member->raft_id != manager.node->raft_id &&
+            border_find_standing(manager.border, member->raft_id, facts->now_us) == standing)
+            text_add(ret_names, size, ", ", "%s", member->name);
+}
+
+bool overview_wait_for_conversion(const struct status_facts *facts, char ret_text[NOTE_SIZE])
+{
+    const struct cluster *cluster = status_cluster(facts);
+    char earlier[NOTE_SIZE / 4];
+    char unheard[NOTE_SIZE / 4];
+    char step[NOTE_SIZE / 2];
+
+    upgrade_name_standing(facts, BORDER_EARLIER, earlier, sizeof earlier);
+    upgrade_name_standing(facts, BORDER_UNHEARD, unheard, sizeof unheard);
+    const bool has_leader = status_cut_off_us(facts) == 0;
+    const bool is_alone = !earlier[0] && unheard[0] && !has_leader;
+    (void)text_copy(ret_text, NOTE_SIZE, "the conversion of the cluster");
+    if (!earlier[0] && !is_alone)
+        return false;
+    if (!border_is_prepared(cluster)) {
+        border_describe_step(cluster, step, sizeof step);
+        text_add(ret_text, NOTE_SIZE, ": ", "%s", step);
+    }
+    if (is_alone)
+        text_add(ret_text, NOTE_SIZE, ". ", "A majority must run this release, and no heartbeat arrives from %s",
+                 unheard);
+    else
+        text_add(ret_text, NOTE_SIZE, ". ", "An earlier release still runs on %s%s", earlier,
+                 border_is_prepared(cluster) ? ": upgrade raftmgr there" : "");
+    return is_alone;
+}
+
 void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan)
 {
     struct manager_snapshot manager = manager_snapshot(overview->facts->manager);

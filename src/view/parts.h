@@ -39,5 +39,7 @@ void overview_await_slots(struct overview *overview, const struct assessment *me
 void overview_add_keys(struct overview *overview);
 /* overview_upgrade.c */
 void overview_add_upgrade(struct overview *overview, const struct leader_plan *plan);
+/* Writes what a daemon at the border waits for. Returns true if that is only a majority, which does not answer. */
+[[nodiscard]] bool overview_wait_for_conversion(const struct status_facts *facts, char ret_text[NOTE_SIZE]);
 
 #endif

@@ -522,13 +522,6 @@ static void print_upgrade(const struct status *status, const struct page *page)
     if (status->format.has_waiting_for)
         page_put(page, PAGE_PLAIN, "Upgrade: ", "the cluster has format %" PRId64 ". Format %" PRId64 " waits for %s",
                  status->format.agreed, status->format.newest, status->format.waiting_for);
-    if (status->format.has_waiting_for && status->format.agreed < 2)
-        page_put(page, PAGE_PLAIN, "Until format 2: ",
-                 "a change of the primary can leave a gap in the WAL archive, and loses the slots of backup programs. "
-                 "The nodes' rules and settings are not compared.");
-    if (status->format.has_waiting_for && status->format.agreed < 3)
-        page_put(page, PAGE_PLAIN, "Until format 3: ",
-                 "each change of the primary skips a timeline, which the archive of pg_receivewal or Barman lacks.");
 }
 
 void status_text(const struct status *status, bool verbose, const struct page *to)

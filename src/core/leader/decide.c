@@ -109,6 +109,10 @@ void leader_decide(const struct cluster *cluster, const struct leader_view *view
     memset(plan, 0, offsetof(struct leader_plan, commands));
     plan->wake_at_us = now_us + 1000000;
     assess(cluster, view->peers, &plan->members);
+    if (view->raft.leader && leader_convert(&turn)) {
+        leader_pace_proposals(&turn);
+        return;
+    }
     if (!leader_may_decide(&turn))
         return;
     plan->replaceable = leader_can_replace(&turn);

@@ -8,6 +8,7 @@
 #include "core/assess/assess.h"
 #include "core/assess/ranking.h"
 #include "core/leader/alone.h"
+#include "core/leader/border.h"
 #include "core/leader/flaps.h"
 #include "core/leader/silence.h"
 #include "core/log/command.h"
@@ -73,6 +74,7 @@ struct leader_view {
     bool hello;
     bool imagines; /* it only asks what the Raft leader would decide */
     struct releases releases;
+    struct border_memory border;
     struct raft_status raft;
     struct peer_report peers[MEMBERS_MAX]; /* by index in cluster->members, its own report included */
     int64_t leader_since_us;               /* 0: does not lead */

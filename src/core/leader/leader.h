@@ -54,4 +54,10 @@ bool leader_keep_requirements(struct leader_turn *turn);
 /* lease_max.c: proposes the shorter lease_max when that is safe. True if this decides the turn. */
 bool leader_lower_lease_max(struct leader_turn *turn);
 
+/*
+ * border.c: converts a cluster that cannot roll. Returns true if that takes the turn. Otherwise a leader without HELLO
+ * hands over, so that an earlier release keeps operating the cluster.
+ */
+[[nodiscard]] bool leader_convert(struct leader_turn *turn);
+
 #endif

@@ -3,7 +3,7 @@
 
 #include "core/log/cluster.h"
 
-const struct release release_this = { FORMAT_OLDEST, FORMAT_NEWEST, RAFTMGR_VERSION };
+const struct release release_this = { FORMAT_OPERABLE, FORMAT_NEWEST, RAFTMGR_VERSION };
 
 const struct known_release *releases_find(const struct releases *releases, uint64_t raft_id)
 {
