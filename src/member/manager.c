@@ -12,7 +12,6 @@
 #include "base/memory.h"
 #include "core/epoch.h"
 #include "core/leader/memory.h"
-#include "core/leader/upgrade.h"
 #include "core/log/apply.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
@@ -97,7 +96,7 @@ void manager_sign(struct manager *manager, struct command *command)
     command->start_no = manager->node.start_no;
     command->wall_us = manager->ports.wall_us(manager->ports.ctx);
     if (command->kind == COMMAND_FOUND)
-        command->format = upgrade_useful_format(&manager->cluster, NULL, &manager->lead.releases.own);
+        command->format = manager->lead.releases.own.format_max;
     else if (command->kind != COMMAND_FORMAT)
         command->format = manager->cluster.format;
 }

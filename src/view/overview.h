@@ -96,7 +96,6 @@ struct overview_member {
     int32_t reaches_from;          /* this member has passed its list on; 0: it came directly */
     struct node_list reaches;      /* the members whose daemon answers it, and whose server accepts connections */
     const struct release *release; /* of its daemon, as last heard; NULL: not known */
-    uint32_t format_max;           /* of that release, as far as the cluster has a use for it */
     int64_t lease_left_ms;
     const char *action; /* what its daemon does with its PostgreSQL */
     struct notes problems;

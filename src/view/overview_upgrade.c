@@ -28,14 +28,14 @@ static void upgrade_add_reasons(struct overview *overview)
 
     if (upgrade->held_at != 0 && upgrade->held_at < upgrade->wanted)
         (void)text_print(text, size,
-                         "\"rmctl config set " FORMAT_MAX_SETTING " none\", after which no host can be downgraded");
+                         "\"rmctl config set " FORMAT_MAX_SETTING " none\"");
     upgrade_name_members(overview, upgrade->older, "the upgrade of raftmgr on ", "");
     upgrade_name_members(overview, upgrade->unheard, "a heartbeat from raftmgrd on ",
                          " (start it, or run \"rmctl member remove NODE\")");
     if (!text[0])
         (void)text_copy(text, size,
                         overview->cluster->operation.kind != OPERATION_NONE ? "the end of the failover or switchover"
-                                                                            : "the Raft leader");
+                                                                            : "a Raft leader that runs this release");
 }
 
 static void upgrade_name_standing(const struct status_facts *facts, enum border_standing standing, char *ret_names,
@@ -89,7 +89,6 @@ void overview_add_upgrade(struct overview *overview, const struct leader_plan *p
             row->release = &manager.releases->own;
         else if (known)
             row->release = &known->release;
-        row->format_max = row->release ? upgrade_useful_format(overview->cluster, &plan->members, row->release) : 0;
     }
     /* Before its HELLO is applied, this node may know an older state. */
     overview->upgrade.wanted = overview->cluster->format;

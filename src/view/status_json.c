@@ -248,7 +248,7 @@ static json_t *json_member(const struct status_facts *facts, const struct overvi
     json_put_number(part, "start_no", row->last ? (int64_t)row->last->start_no : NOT_KNOWN);
     json_put_number(part, "applied_index", row->last ? (int64_t)row->last->applied : NOT_KNOWN);
     json_put_text(part, "daemon_version", row->release ? row->release->version : NULL);
-    json_put_number(part, "format_max", row->release ? (int64_t)row->format_max : NOT_KNOWN);
+    json_put_number(part, "format_max", row->release ? (int64_t)row->release->format_max : NOT_KNOWN);
     json_put_number(part, "daemon_pid", row->daemon_pid);
     json_put_flag(part, "daemon_ended", row->daemon_ended);
     json_put_number(part, "primary_seen_ms", row->primary_seen_ms);

@@ -147,10 +147,10 @@ void versions_check_end(struct world *world)
 {
     char why[128];
 
-    if (!world->versions.finishes || world->check.reference.format >= FORMAT_USUAL ||
+    if (!world->versions.finishes || world->check.reference.format >= FORMAT_NEWEST ||
         !check_at_rest(world, why, sizeof why))
         return;
-    for (int64_t until_us = world->now_us + AGREED_WITHIN_US; world->check.reference.format < FORMAT_USUAL;)
+    for (int64_t until_us = world->now_us + AGREED_WITHIN_US; world->check.reference.format < FORMAT_NEWEST;)
         if (!world_next(world, until_us)) {
             check_fail(world, "LIVE", "all members are upgraded, and the new format is not agreed");
             return;

@@ -16,7 +16,7 @@ static struct report primary;
 static void begin(void)
 {
     agreed_four(&cluster, 1);
-    cluster.format = FORMAT_USUAL;
+    cluster.format = FORMAT_OPERABLE;
     cluster.members[1].replication.apply_delay_ms = DELAY_MS;
     cluster.slots = (struct slot_list){ .token = cluster.token, .count = 1 };
     cluster.slots.slots[0] = (struct listed_slot){ .name = "sales", .failover = true };

@@ -9,7 +9,6 @@
 
 #include "core/assess/slot_outlook.h"
 #include "core/epoch.h"
-#include "core/leader/upgrade.h"
 #include "core/log/codec.h"
 #include "core/log/rules.h"
 #include "core/node/care/care.h"
@@ -365,26 +364,17 @@ static void the_first_copy_of_a_table_is_no_loss(void)
     CU_ASSERT(count_problems(PROBLEM_SLOT_ON_STANDBY) == 1 && count_problems(PROBLEM_SLOT_UNUSED) == 0);
 }
 
-static void only_existing_slots_end_the_way_back(void)
+static void dropped_slots_fill_the_list_of_format_7(void)
 {
-    const struct assessment members = {
-        .count = 1,
-        .members = { { .member = &cluster.members[0], .report = &primary, .verdict = VERDICT_PRIMARY } },
-    };
-
-    for (uint32_t count = FEW_SLOTS - 1; count <= FEW_SLOTS; count++) {
-        begin(7, FEW_SLOTS);
-        become(A, OWN_SLOTS "\n new 5000 -lf 6000", count - 1, "f");
-        CU_ASSERT(list() && cluster.slots.count == FEW_SLOTS); /* no standby reports, so the dropped rows stay */
-        report(FORMAT_NEWEST, &primary);
-        CU_ASSERT_EQUAL(upgrade_useful_format(&cluster, &members, &release_this),
-                        count < FEW_SLOTS ? FORMAT_USUAL : SLOTS_FORMAT);
-        CU_ASSERT_EQUAL(count_problems(PROBLEM_SLOTS_NEED_FORMAT), 1);
-    }
+    begin(7, FEW_SLOTS);
+    become(A, OWN_SLOTS "\n new 5000 -lf 6000", FEW_SLOTS - 2, "f");
+    CU_ASSERT(list() && cluster.slots.count == FEW_SLOTS); /* no standby reports, so the dropped rows stay */
+    report(FORMAT_NEWEST, &primary);
+    CU_ASSERT_EQUAL(count_problems(PROBLEM_SLOTS_NEED_FORMAT), 1);
 }
 
 static const struct unit_test tests[] = {
-    { "only existing slots end the way back", only_existing_slots_end_the_way_back },
+    { "dropped slots fill the list of format 7", dropped_slots_fill_the_list_of_format_7 },
     { "each slot has a state", each_slot_has_a_state },
     { "a failover names each slot that it loses", a_failover_names_each_slot_that_it_loses },
     { "an accepted loss doubts each consumer", an_accepted_loss_doubts_each_consumer },

@@ -50,11 +50,11 @@ static void hear(int32_t node_id, const struct release *release)
     manager_note_release(&world.manager, member_of(node_id)->raft_id, member_of(node_id)->start_no, release);
 }
 
-/* The witness of a cluster of format 1 is upgraded, and has heard the others. */
+/* The witness of a cluster of format 7 is upgraded, and has heard the others. */
 static void begin_roll(void)
 {
     world_make(&world);
-    world.manager.cluster.format = 1;
+    world.manager.cluster.format = 7;
     world.manager.ports = (struct ports){ .send = note_message, .propose = ignore_proposal, .wall_us = no_time };
     for (int32_t node_id = A; node_id <= C; node_id++)
         hear(node_id, NULL);
@@ -116,9 +116,9 @@ static void a_member_gets_the_format_that_it_has(void)
 static void the_format_waits_for_every_member(void)
 {
     begin_roll();
-    hear(A, &(struct release){ 1, 1, "0.1.0" });
+    hear(A, &(struct release){ 1, 7, "0.7.0" });
     hear(B, &release_this);
-    hear(C, &(struct release){ 1, 1, "0.1.0" });
+    hear(C, &(struct release){ 1, 7, "0.7.0" });
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("the upgrade of raftmgr on node1, node3");
     upgrade_all();
@@ -126,24 +126,13 @@ static void the_format_waits_for_every_member(void)
     CU_ASSERT_EQUAL(next_format(), 0);
     expect_waiting_for("a heartbeat from raftmgrd on node3 (start it, or run \"rmctl member remove NODE\")");
     (void)world_hear(&world, C, 0);
-    CU_ASSERT_EQUAL(next_format(), FORMAT_USUAL);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     struct command format = agreed_by(&world.manager.cluster, W, COMMAND_FORMAT);
-    format.format = FORMAT_USUAL;
+    format.format = FORMAT_NEWEST;
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_OK);
     CU_ASSERT_EQUAL(agreed_apply(&world.manager.cluster, &format), APPLY_NOTHING);
-    CU_ASSERT(world.manager.cluster.format == FORMAT_USUAL && next_format() == 0);
+    CU_ASSERT(world.manager.cluster.format == FORMAT_NEWEST && next_format() == 0);
     expect_waiting_for("");
-    /* Only a full list of logical slots needs format 8, and then every member must have it. */
-    world.manager.cluster.slots.count = FEW_SLOTS - 1;
-    CU_ASSERT_EQUAL(next_format(), 0);
-    world.manager.cluster.slots.count = FEW_SLOTS;
-    CU_ASSERT_EQUAL(next_format(), SLOTS_FORMAT);
-    world.manager.cluster.slots.slots[0].fate = FATE_DROPPED;
-    CU_ASSERT_EQUAL(next_format(), 0);
-    world.manager.cluster.slots.slots[0].fate = FATE_PRESENT;
-    hear(B, &(struct release){ 1, 7, "0.7.0" });
-    CU_ASSERT_EQUAL(next_format(), 0);
-    expect_waiting_for("the upgrade of raftmgr on node2");
 }
 
 static void an_upgrade_keeps_the_meanings(void)
@@ -179,15 +168,15 @@ static void the_setting_holds_the_format(void)
 {
     begin_roll();
     upgrade_all();
-    CU_ASSERT(shared_set(&world.manager.cluster.shared, FORMAT_MAX_PARAMETER, "1"));
+    CU_ASSERT(shared_set(&world.manager.cluster.shared, FORMAT_MAX_PARAMETER, "7"));
     CU_ASSERT_EQUAL(next_format(), 0);
-    expect_waiting_for("\"rmctl config set format_max none\", after which no host can be downgraded");
+    expect_waiting_for("\"rmctl config set format_max none\"");
 }
 
 /* Its HELLO would come before FORMAT in the log, while the report of its earlier start is still current. */
 static void a_host_that_goes_back_stops_the_upgrade(void)
 {
-    static struct message forward = { .kind = MESSAGE_FORWARD, .format = 1 };
+    static struct message forward = { .kind = MESSAGE_FORWARD, .format = 7 };
     AUTO(buf) bytes = { .max = COMMAND_BYTES_MAX };
 
     begin_roll();
@@ -195,10 +184,10 @@ static void a_host_that_goes_back_stops_the_upgrade(void)
     world.manager.lead.raft.leader = true;
     struct command hello = agreed_by(&world.manager.cluster, B, COMMAND_HELLO);
     hello.start_no++;
-    hello.format = 1;
+    hello.format = 7;
     command_encode(&hello, &bytes);
     forward.forward = (struct borrowed){ bytes.bytes, bytes.length };
-    CU_ASSERT_EQUAL(next_format(), FORMAT_USUAL);
+    CU_ASSERT_EQUAL(next_format(), FORMAT_NEWEST);
     manager_message(&world.manager, hello.raft_id, &forward, WORLD_NOW_US);
     CU_ASSERT_EQUAL(next_format(), 0);
 }
@@ -209,7 +198,6 @@ static void commands_are_written_in_the_agreed_format(void)
     struct command command = { .kind = COMMAND_RESERVE };
 
     begin_roll();
-    world.manager.cluster.format = 7;
     manager_sign(&world.manager, &command);
     CU_ASSERT(command.format == 7 && proposal_check(cluster, &command, command.raft_id, NULL) == 0);
     command.format = 8;
@@ -226,6 +214,7 @@ static void events_of_format_1_get_their_fields(void)
     AUTO(buf) bytes = { .max = SNAPSHOT_BYTES_MAX };
 
     begin_roll();
+    cluster->format = 1;
     agreed_do_fence(cluster);
     struct command elect = agreed_elect(cluster, B, REQUIREMENT(1, A, C));
     CU_ASSERT_EQUAL_FATAL(agreed_apply(cluster, &elect), APPLY_OK);

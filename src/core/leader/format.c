@@ -6,7 +6,7 @@ bool leader_raise_format(struct leader_turn *turn)
 {
     const struct leader_view *view = turn->view;
 
-    if (turn->cluster->format >= upgrade_useful_format(turn->cluster, &turn->plan->members, &view->releases.own))
+    if (turn->cluster->format >= view->releases.own.format_max)
         return false;
     uint32_t next = upgrade_assess(turn->cluster, &turn->plan->members, &view->releases, view->raft_id).next;
     if (next == 0)

@@ -14,28 +14,6 @@ uint32_t upgrade_held_at(const struct cluster *cluster)
     return format != 0 ? format : FORMAT_OLDEST;
 }
 
-/* The rows of dropped and lost slots do not count, because only a cluster with so many slots gives up the way back. */
-static bool upgrade_has_many_slots(const struct cluster *cluster, const struct assessment *members)
-{
-    const struct report *primary = members ? assessment_report(members, cluster->primary.node_id) : NULL;
-    uint32_t listed = 0;
-    uint32_t reported = 0;
-
-    for (uint32_t i = 0; i < cluster->slots.count; i++)
-        listed += cluster->slots.slots[i].fate == FATE_PRESENT;
-    for (uint32_t i = 0; primary && i < primary->wal.slot_count; i++)
-        reported += primary->wal.slots[i].logical;
-    return cluster->slots.count == FEW_SLOTS && (listed == FEW_SLOTS || reported >= FEW_SLOTS);
-}
-
-uint32_t upgrade_useful_format(const struct cluster *cluster, const struct assessment *members,
-                               const struct release *release)
-{
-    const bool needs_room = cluster->format >= SLOTS_FORMAT || upgrade_has_many_slots(cluster, members);
-
-    return release->format_max == SLOTS_FORMAT && !needs_room ? FORMAT_USUAL : release->format_max;
-}
-
 /* The program that this member runs now; NULL: not known. */
 static const struct release *upgrade_release_of(const struct member *member, const struct report *report,
                                                 const struct releases *releases, uint64_t own_raft_id)
@@ -57,7 +35,7 @@ struct upgrade upgrade_assess(const struct cluster *cluster, const struct assess
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         const struct report *report = i < members->count ? members->members[i].report : NULL;
         const struct release *release = upgrade_release_of(&cluster->members[i], report, releases, own_raft_id);
-        formats[i] = release ? upgrade_useful_format(cluster, members, release) : 0;
+        formats[i] = release ? release->format_max : 0;
         upgrade.wanted = formats[i] > upgrade.wanted ? formats[i] : upgrade.wanted;
         common = formats[i] < common ? formats[i] : common;
     }

@@ -11,8 +11,7 @@
 #include "core/messages/releases.h"
 
 struct upgrade {
-    uint32_t
-        wanted; /* the newest useful format that a member is known to have; the agreed one: there is nothing to do */
+    uint32_t wanted;  /* the newest format that a member is known to have; the agreed one: there is nothing to do */
     uint32_t held_at; /* the setting format_max; 0: not set */
     uint32_t older;   /* members whose program lacks the wanted format, as bits by index */
     uint32_t unheard; /* members of which that is not known now */
@@ -21,10 +20,6 @@ struct upgrade {
 
 /* The value of the setting format_max; 0: it is not set. */
 uint32_t upgrade_held_at(const struct cluster *cluster);
-
-/* Returns the newest format of this release that the cluster has a use for (format.h). members may be NULL. */
-uint32_t upgrade_useful_format(const struct cluster *cluster, const struct assessment *members,
-                               const struct release *release);
 
 struct upgrade upgrade_assess(const struct cluster *cluster, const struct assessment *members,
                               const struct releases *releases, uint64_t own_raft_id);

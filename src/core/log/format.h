@@ -17,22 +17,17 @@
 
 #include "base/base.h"
 
-#define FORMAT_OLDEST 1u   /* that this program reads and writes */
+#define FORMAT_OLDEST 1u /* that this program reads and writes */
 #define FORMAT_NEWEST 8u
 #define FORMAT_OPERABLE 7U /* the oldest format in which a daemon decides, and of messages */
 
 #define SHARED_RULES_FORMAT 2u /* from here on, the shared parameters hold rules of pg_hba.conf */
 #define SHARED_ROOM_FORMAT 4u  /* and may be longer than SHARED_TEXT_SIZE_OLD */
-/*
- * Format 8 only makes room for more logical slots. A cluster stays at format 7 until it needs that room, so that its
- * hosts can still go back to the release before.
- */
-#define SLOTS_FORMAT 8u
-#define FORMAT_USUAL 7u
+#define SLOTS_FORMAT 8u        /* it makes room for more logical slots */
 
 /*
- * The setting `format_max` holds the cluster at an older format, so that a host can go back. It has to survive in the
- * snapshots of format 1, so it is kept among the shared parameters, under a name that never reaches PostgreSQL.
+ * With the setting `format_max`, releases up to 0.9.0 could hold a cluster at its format. It can only be removed now.
+ * It is kept among the shared parameters, under a name that never reaches PostgreSQL.
  */
 #define FORMAT_MAX_SETTING "format_max"
 #define FORMAT_MAX_PARAMETER "raftmgr.format_max"

@@ -94,22 +94,14 @@ static void logical_list_excess(const struct cluster *cluster, const struct node
     const struct wal_status *wal = &view->pg.wal;
     const bool is_full = cluster->slots.count == cluster_slot_capacity(cluster);
     uint32_t unlisted = 0;
-    uint32_t existing = 0;
 
-    for (const struct slot_status *slot = wal->slots; is_full && slot < wal->slots + wal->slot_count; slot++) {
+    for (const struct slot_status *slot = wal->slots; is_full && slot < wal->slots + wal->slot_count; slot++)
         unlisted += slot_has_consumer(slot) && !slot_list_find(&cluster->slots, slot->name);
-        existing += slot_is_usable_logical(slot);
-    }
     if (wal->more_logical || (unlisted > 0 && cluster_slot_capacity(cluster) == LOGICAL_SLOTS_MAX))
         problems_add(problems, PROBLEM_TOO_MANY_SLOTS,
                      "has more than %d logical slots, counting lost ones that status still names. A failover could "
                      "lose the further ones unnoticed: drop those that are not used",
                      LOGICAL_SLOTS_MAX);
-    else if (unlisted > 0 && existing < FEW_SLOTS)
-        problems_add(problems, PROBLEM_SLOTS_NEED_FORMAT,
-                     "status could not report the loss of %" PRIu32 " logical slots, because dropped and lost ones "
-                     "fill its list. Bring all data nodes back, and follow the advice about lost slots and old copies",
-                     unlisted);
     else if (unlisted > 0)
         problems_add(problems, PROBLEM_SLOTS_NEED_FORMAT,
                      "status could not report the loss of %" PRIu32 " logical slots, because format 7 lists only %d. "
