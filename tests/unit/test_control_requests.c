@@ -46,18 +46,18 @@ static void pauses_once(void)
     close_leads(fd);
 }
 
-static void holds_the_format(void)
+static void only_removes_the_pin(void)
 {
     int fd = open_member();
 
-    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1\"}\n");
-    expect(fd, "REFUSED"); /* it has format 2 */
-    served.manager.cluster.format = 1;
-    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1x\"}\n");
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"7\"}\n");
     expect(fd, "CONFIG");
-    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"1\"}\n");
+    CU_ASSERT(shared_set(&served.manager.cluster.shared, FORMAT_MAX_PARAMETER, "7"));
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"8\"}\n");
+    expect(fd, "CONFIG");
+    say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"7\"}\n");
     expect(fd, "");
-    CU_ASSERT_STRING_EQUAL(served.manager.cluster.shared.text, FORMAT_MAX_PARAMETER "=1\n");
+    CU_ASSERT_STRING_EQUAL(served.manager.cluster.shared.text, FORMAT_MAX_PARAMETER "=7\n");
     say(fd, "{\"command\":\"config_set\",\"name\":\"format_max\",\"value\":\"none\"}\n");
     expect(fd, "");
     CU_ASSERT_STRING_EQUAL(served.manager.cluster.shared.text, "");
@@ -574,7 +574,7 @@ static void a_switchover_waits_for_a_new_leader(void)
 }
 
 static const struct unit_test tests[] = {
-    { "format_max holds the format", holds_the_format },
+    { "format_max can only be removed", only_removes_the_pin },
     { "pause and unpause propose once, and wait for the state", pauses_once },
     { "a dry run of pause changes nothing, and fails without a Raft leader", a_dry_pause_needs_a_leader },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },

@@ -8,6 +8,7 @@
 
 #include "base/text.h"
 #include "control/common_values.h"
+#include "control/format_max.h"
 #include "control/parameter_room.h"
 #include "core/log/apply.h"
 #include "core/operate/pending.h"
@@ -240,9 +241,8 @@ static int import_check_value(struct request *request, const struct ini_entry *e
     }
     if (strcmp(entry->name, MANIFEST_MEMBER) == 0)
         return import_check_upstream(request, entry->value, err);
-    if (strcmp(entry->name, FORMAT_MAX_SETTING) == 0 && entry->value[0] < '0' + (int)cluster->format)
-        return err_set(err, ERR_REFUSED, "the cluster has format %" PRIu32 " already, and cannot be downgraded",
-                       cluster->format);
+    if (strcmp(entry->name, FORMAT_MAX_SETTING) == 0)
+        return format_max_check(cluster, entry->value, err);
     return common_values_check(request, &import->manifest.common, common_find(entry->name), err);
 }
 

@@ -206,8 +206,7 @@ static int manifest_take_format(struct manifest *manifest, const char *value, st
     if (text_is_same(value, "none"))
         return 0;
     if (value[0] < '0' + (int)FORMAT_OLDEST || value[0] > '0' + (int)FORMAT_NEWEST || value[1])
-        return err_set(err, ERR_CONFIG, FORMAT_MAX_SETTING " must be none, or a format from %u to %u", FORMAT_OLDEST,
-                       FORMAT_NEWEST);
+        return err_set(err, ERR_CONFIG, FORMAT_MAX_SETTING " can only be none");
     return manifest_put_shared(manifest, &row, FORMAT_MAX_SETTING, err);
 }
 

@@ -1,7 +1,6 @@
 """Settings that are made once for all nodes, and the file that has all of them."""
 
 import os
-import re
 import signal
 
 from checks import expect, refused
@@ -127,10 +126,9 @@ def check_wrong_files(node, text):
                         ("hba = 'host app carl all trusty'", "trusty"), ("hba = 'host all all all reject'", "lock out"),
                         (f"hba = '{RULES[1]}'", "twice"), ("voters_max = 5", "twice"), ("node_id = 3", "raftmgr.conf"),
                         ("member = 'n1 priority high'", "number"), ("member = 'n1 upstream_node_id 1'", "another"),
-                        ("format_max = 9", "a format"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
+                        ("format_max = 7", "only be none"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
         refused(node, ["config", "import", "-"], line, part, input=f"{body}{wrong}\n{END}")
-    for wrong, part in (("", "no settings"), (body, "may have been cut"), (text[:-5], "quote"), (text + text, "behind"),
-                        (re.sub("format_max = .*", "format_max = 2", text), "cannot be downgraded")):
+    for wrong, part in (("", "no settings"), (body, "may have been cut"), (text[:-5], "quote"), (text + text, "behind")):
         refused(node, ["config", "import", "-"], "standard input:", part, input=wrong)
     same(export(node), text)
 
@@ -175,8 +173,7 @@ def settings_as_a_file(stage, note):
         first.rmctl("config", "set", "--postgresql", name, value)
     for rule in RULES:
         first.rmctl("hba", "add", rule)
-    newest = str(first.status()["format"]["newest"])
-    for words in (("voters_max", "7"), ("format_max", newest),
+    for words in (("voters_max", "7"), ("format_max", "none"),
                   ("pgbouncer", "host=/nowhere/a user='x y'", "host=/nowhere/b")):
         first.rmctl("config", "set", *words)
     for words in ((second.name, "priority", "7"), (second.name, "location", "Köln 'süd' #2"), (witness.name, "vote", "voter")):
