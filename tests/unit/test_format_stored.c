@@ -8,6 +8,7 @@
 #include "base/state_file.h"
 #include "base/text.h"
 #include "consensus/consensus.h"
+#include "core/leader/border.h"
 #include "core/log/apply.h"
 #include "core/log/check.h"
 #include "core/log/codec.h"
@@ -17,6 +18,7 @@
 #include "daemon/membership/distrust.h"
 #include "daemon/membership/identity.h"
 #include "daemon/membership/key_files.h"
+#include "daemon/upgrade_check.h"
 #include "pg/files/generation_file.h"
 #include "pg/files/volume_stamps.h"
 #include "pg/files/wal_records.h"
@@ -305,6 +307,24 @@ static void check_keyring(void)
     CU_ASSERT(ring.cluster_id == cluster.cluster_id && ring.count == cluster.member_count);
 }
 
+static void take_peeked(void *ctx, const uint8_t *bytes, size_t length, bool state)
+{
+    CU_ASSERT_EQUAL((state ? restore : apply)(ctx, bytes, length, NULL), 0);
+}
+
+/* The check before an upgrade reads the files without libraft, and must reach the same state. */
+static void check_peek(const char *stored)
+{
+    static struct cluster peeked;
+    static struct settings in_place;
+
+    memset(&peeked, 0, sizeof peeked);
+    CU_ASSERT_EQUAL(consensus_peek(path_of("%s/state/raft", stored).text, take_peeked, &peeked, NULL), 0);
+    CU_ASSERT(peeked.version == cluster.version && peeked.record_count == cluster.record_count);
+    (void)text_print(in_place.state_directory, sizeof in_place.state_directory, "%s/state", stored);
+    CU_ASSERT_EQUAL(upgrade_check(&in_place, NULL), border_is_prepared(&cluster) ? 0 : -(int)ERR_REFUSED);
+}
+
 static void open_stored(uint32_t format, const char *name)
 {
     static unsigned opened;
@@ -332,6 +352,7 @@ static void open_stored(uint32_t format, const char *name)
     CU_ASSERT_EQUAL(cluster.format, format == 0 ? 1 : format);
     check_lines(&identity, (const char *)expected.bytes);
     check_identity(&identity);
+    check_peek(stored);
     if (format >= 2)
         check_keyring();
     if (format >= 3 && file_exists(settings.data_directory) && !cluster_follows(&cluster))
@@ -461,7 +482,23 @@ static void only_format_ends_format_0(void)
     CU_ASSERT_NOT_EQUAL(apply_today(COMMAND_FORMAT, 2), APPLY_OK);
 }
 
+static void the_check_passes_only_a_missing_log(void)
+{
+    struct err err = { 0 };
+
+    (void)unit_path(settings.state_directory, sizeof settings.state_directory, "checked");
+    CU_ASSERT_EQUAL(upgrade_check(&settings, NULL), 0);
+    CU_ASSERT_EQUAL(mkdir(settings.state_directory, 0700), 0);
+    const struct path raft = path_of("%s/raft", settings.state_directory);
+    copy_files("tests/golden/format/7/witness-log/state/raft", raft.text);
+    CU_ASSERT_EQUAL(upgrade_check(&settings, NULL), 0);
+    CU_ASSERT_EQUAL(unlink(path_of("%s/0000000000000046-0000000000000161", raft.text).text), 0);
+    CU_ASSERT_EQUAL(upgrade_check(&settings, &err), -(int)ERR_CORRUPT);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "lacks entry 46"));
+}
+
 static const struct unit_test tests[] = {
+    { "the check before an upgrade passes a missing log, but no damaged one", the_check_passes_only_a_missing_log },
     { "the files of format 0 lead to the state that its daemon showed", format_0_opens },
     { "the files of format 1 lead to the state that its daemon showed", format_1_opens },
     { "the files of format 2 lead to the state that its daemon showed", format_2_opens },
