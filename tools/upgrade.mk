@@ -7,15 +7,10 @@ RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd 3f71
 # The newest release, whether or not it has a format of its own. The search over pairs lets it found clusters.
 PREVIOUS_RELEASE := e8f4c8af
 RELEASES_DIR := $(BUILD)/releases
-UPGRADE_TRIALS := upgrade-0-host-by-host upgrade-0-reboot upgrade-0-two-nodes upgrade-0-without-pause upgrade-1-rolling \
-	upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-1-in-clone upgrade-1-slow-way-back \
-	upgrade-1-mixed upgrade-1-fence upgrade-2-rolling upgrade-2-mixed upgrade-2-barman upgrade-3-rolling \
-	upgrade-3-mixed upgrade-3-torn upgrade-3-torn-elected upgrade-3-torn-repaired upgrade-4-rolling upgrade-4-mixed \
-	pin-over-releases upgrade-5-rolling upgrade-5-mixed \
-	upgrade-5-offers upgrade-6-rolling upgrade-6-mixed upgrade-6-slots upgrade-6-http \
-	upgrade-7-rolling upgrade-7-mixed upgrade-7-way-back upgrade-7-client-errors \
-	upgrade-7-packet-loss upgrade-8-rolling upgrade-8-mixed upgrade-8-way-back \
-	upgrade-9-rolling upgrade-9-mixed upgrade-9-scripts upgrade-9-way-back upgrade-9-tls upgrade-9-tls-again
+UPGRADE_TRIALS := $(patsubst %,upgrade-%-opens,0 1 2 3 4 5 6 7 8) upgrade-3-survivor upgrade-6-unprepared upgrade-9-unprepared \
+	upgrade-1-through-releases upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-9-in-clone \
+	upgrade-8-rolling upgrade-8-mixed upgrade-8-way-back upgrade-9-rolling upgrade-9-rolling-in-7 upgrade-9-rolling-in-8 \
+	upgrade-9-mixed upgrade-9-scripts upgrade-9-way-back upgrade-9-slow-way-back upgrade-9-tls upgrade-9-tls-again
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }

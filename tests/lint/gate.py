@@ -111,8 +111,7 @@ def unmet_demands(running):
     controls = [name for name, scenario in SCENARIOS.items()
                 if name.endswith("-control") and inspect.isfunction(scenario.function)]
     checked = [name for name, scenario in SCENARIOS.items() if f"{name}-control" in controls and not scenario.long]
-    last = len(rows.RELEASES) - 1
-    for name in (*controls, *checked, "upgrade-9-scripts", f"upgrade-{last}-rolling"):
+    for name in (*controls, *checked, "upgrade-9-scripts", "upgrade-9-rolling"):
         if name not in running:
             yield f"no row runs {name}"
 

@@ -8,11 +8,12 @@ from acks import Load, lost_rows, overlap_us
 from cluster import Cluster
 from shell import Failure, build_directory, now_us, wait_for, write_file
 
-FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3, FORMAT_4, FORMAT_5 = "02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "a03d0e2", "31aa709"
-FORMAT_6, FORMAT_7, FORMAT_8 = "afce6ae", "77d6acd", "3f715944"
+FORMATS = ("02c6a0d", "33cd4d1", "aa441fe", "e1b0a56", "a03d0e2", "31aa709", "afce6ae", "77d6acd", "3f715944")
+FORMAT_0, FORMAT_1, FORMAT_2, FORMAT_3 = FORMATS[:4]
+FORMAT_8 = FORMATS[8]
 RELEASE_9 = "e8f4c8af"      # 0.9.0, which has added no format
 TODAY = "today"
-NEWEST = 7                  # the format of TODAY, unless the cluster has 48 logical slots
+NEWEST = 8                  # the format of TODAY
 PROGRAMS = ("raftmgrd", "rmctl", "raftmgr-guard")
 LATER_PROGRAMS = ("raftmgr-worker", "raftmgr-fence-*.so")  # not each release has them
 SNAPSHOT_ENTRIES = 1024     # after so many entries a member takes a snapshot

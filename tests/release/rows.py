@@ -80,10 +80,12 @@ def live():
             prepare = (*BUILT, "tools/minors.sh build/minors")
         if trial == "major-twice":
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
-        if re.match(r"upgrade-\d|pin-over-releases|worker-of-", trial):
+        if re.match(r"upgrade-\d|worker-of-", trial):
             part, prepare = "formats", earlier
-        if re.fullmatch(r"upgrade-[3-8]-(rolling|mixed|way-back)", trial):  # one build, so that they run side by side
-            prepare = (*BUILT, " ".join([MAKE, *(f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:])]))
+        # The gate's rows share one build, so that they run side by side.
+        if re.fullmatch(r"upgrade-[3-69]-(opens|survivor|unprepared|rolling|mixed|scripts|way-back)", trial):
+            built = (f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:7])
+            prepare = (*BUILT, " ".join([MAKE, *built, "previous-release"]))
         beside = not trial.startswith(ALONE)
         yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,
                    group=group if beside else "")

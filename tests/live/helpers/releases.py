@@ -1,9 +1,12 @@
 """Helpers for scenarios that upgrade from an earlier release."""
 
+import shutil
+
 from acks import longest_gap
-from releases import FORMAT_2, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept
+from releases import PATIENCE_S, TODAY, MixedCluster, programs_of
 from shell import Failure, ms, now_us, wait_for
 
+FEW_SLOTS = 48  # with so many logical slots, 0.8.0 and 0.9.0 take format 8
 GAP_MAX_US = 500_000
 OLD_PROGRAMS = "the programs of earlier releases found the cluster"
 GAP = "rmctl archive repair"
@@ -54,11 +57,41 @@ def replace_and_settle(cluster, node, release):
     wait_for("a valid lease", lambda: cluster.primary().ask("status")["lease"]["valid"], PATIENCE_S)
 
 
-def found(stage, release=FORMAT_2, **shape):
+def found(stage, release, **shape):
     cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=release, fence_module="on", **shape)
     cluster.found()
     cluster.start_load()
     return cluster
+
+
+class RoomyCluster(MixedCluster):
+    """Its servers have room for the logical slots that lead to format 8."""
+
+    def before_first_start(self, node):
+        with open(f"{node.data}/postgresql.conf", "a", encoding="utf-8") as file:
+            file.write(f"wal_level = logical\nmax_replication_slots = {2 * FEW_SLOTS}\n")
+
+
+def found_in_format(stage, release, number, **settings):
+    """A cluster under load, which this release has brought to this format."""
+    cluster = stage.cluster = stage.new_cluster(kind=RoomyCluster if number == 8 else MixedCluster, release=release, **settings)
+    cluster.found()
+    if number == 8:
+        primary = cluster.primary()
+        primary.sql(f"SELECT pg_create_logical_replication_slot('s' || i, 'pgoutput') FROM generate_series(1, {FEW_SLOTS}) i",
+                    timeout_s=PATIENCE_S)
+        wait_format(cluster, 8)
+        primary.sql("SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE slot_type = 'logical'")
+    elif number >= 2:
+        wait_format(cluster, number)
+    cluster.start_load()
+    return cluster
+
+
+def check_upgrade(node):
+    """Runs today's check on a host, whatever release is installed there."""
+    program = shutil.copy(f"{programs_of(TODAY)}/raftmgrd", node.host.mkdir("new"))
+    return node.host.run([program, "--check-upgrade", "-f", node.conf], check=False)
 
 
 def begin_backup(cluster, kind):
@@ -73,25 +106,6 @@ def check_restore(cluster, backup, note):
         raise Failure(f"the restore lacks {lost} acknowledged rows")
     if GAP in cluster.primary().status_text():
         raise Failure(cluster.primary().status_text())
-
-
-def roll(cluster, old, note, before_last=lambda _primary, _last: None):
-    """Three hosts get today's programs, two of them with a step back. No write waits, and nothing is forgotten."""
-    cluster.fill_log()
-    cluster.live_through_history()
-    primary = cluster.primary()
-    first, last = cluster.others(primary)
-    facts, postmasters, begun_us = agreed_facts(primary), cluster.postmasters(), now_us()
-    for node, release in ((first, TODAY), (primary, TODAY), (primary, old), (first, old), (first, TODAY), (primary, TODAY)):
-        replace_and_settle(cluster, node, release)
-    before_last(primary, last)
-    replace_and_settle(cluster, last, TODAY)
-    wait_format(cluster, NEWEST)
-    cluster.writes_go_on()
-    check_no_gap(cluster, begun_us, note)
-    check_same_servers(cluster, postmasters)
-    for node in cluster.nodes:
-        check_kept(facts, node)
 
 
 def load_new_module(cluster):

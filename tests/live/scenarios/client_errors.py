@@ -7,10 +7,9 @@ import time
 import named_problems
 from checks import hold
 from cluster import server_major
-from helpers import mistakes, releases
+from helpers import mistakes
 from helpers.clones import restart_with
 from helpers.mistakes import HIDDEN, IN_WORKER, NO_FILE, fails
-from releases import FORMAT_7, TODAY
 from shell import wait_for
 from trial import scenario, variant
 from wal import is_well
@@ -170,28 +169,6 @@ def client_errors_end(stage, note):
     hold("the metric has ended", "raftmgr_client_errors{" not in get(primary, "/metrics"))
     fails(primary, NO_FILE, database=names[0])
     hold("a new error counts from 1", [wait_counted(primary, 1, database=names[0])] == primary.status()["client_errors"])
-
-
-@scenario(durability=(), bare=BARE, long=True)
-def upgrade_7_client_errors(stage, _note):
-    """an earlier module only lacks the counts, and an earlier member shows those of the others as a note"""
-    cluster = releases.found(stage, FORMAT_7)
-    primary, standby = cluster.data_nodes
-    witness, = cluster.witnesses
-    releases.replace_and_settle(cluster, standby, TODAY)
-    primary.sql("CREATE DATABASE shop", timeout_s=SHOWN_S)
-    primary.sql("ALTER DATABASE shop SET session_preload_libraries = nothing")
-    wait_replayed(primary, standby)
-    fails(standby, NO_FILE, database="shop")
-    named_problems.wait(standby, "module_outdated", standby)
-    hold("the counts are missing", standby.status()["client_errors"] is None)
-    is_well(standby)
-    standby.rmctl("restart", standby.name, timeout_s=4 * SHOWN_S)
-    cluster.wait_settled()
-    fails(standby, NO_FILE, database="shop")
-    named_problems.wait(witness, "other_note", standby, quotes=["1 login to database shop"])
-    for node in cluster.nodes:
-        is_well(node)
 
 
 @variant("client-mistakes-long", "for ten minutes", {"duration_s": 600}, long=True)

@@ -6,10 +6,8 @@ import signal
 import named_problems
 from checks import wait_says
 from cluster import server_major
-from helpers.fence import (ANSWER_S, LIBRARIES, Session, ask_for_module, check_refused, restart, signal_all, stay_silent,
-                           wait_module)
-from patience import EARLY_RELEASE
-from releases import FORMAT_1, PATIENCE_S, TODAY, MixedCluster
+from helpers.fence import ANSWER_S, LIBRARIES, Session, ask_for_module, restart, signal_all, stay_silent, wait_module
+from releases import PATIENCE_S
 from shell import Failure, stays, wait_for, write_file
 from trial import LEASE_S, scenario
 
@@ -144,35 +142,3 @@ def fence_in_a_pause(stage, note):
     if own or primary.value("SELECT current_setting('raftmgr.fence', true)"):
         raise Failure(f"pg_ctl has restarted the detached server with raftmgr's options: {own}")
     note("the detached standby was promoted by hand, and answers")
-
-
-@scenario(long=True, durability=None, root=True, bare="the programs of an earlier release take part",
-          unfenced="the earlier release has no module", patient=EARLY_RELEASE)
-def upgrade_1_fence(stage, note):
-    """the module beside members of format 1, and under a daemon that goes back to it"""
-    cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_1)
-    cluster.found()
-    cluster.start_load()
-    node = cluster.primary()
-    node.configure(fence_module="on")
-    cluster.replace(node, TODAY)
-    cluster.wait_settled(PATIENCE_S)
-    restart(node, "on", "")
-    cluster.wait_settled(PATIENCE_S)
-    cluster.writes_go_on()
-    postmaster, session = node.postmaster(), Session(node)
-    cluster.replace(node, FORMAT_1)
-    goes_on(session, 20)  # longer than the lease for the restart
-    if node.postmaster() != postmaster:
-        raise Failure("the way back has restarted the server")
-    cluster.writes_go_on()
-
-    with open(node.host.path("run", "guard.lock"), encoding="ascii") as lock:  # the guard's program file is replaced
-        held = [node.daemon.pid, int(lock.read().split()[0])]
-    signal_all(node, held, signal.SIGSTOP)
-    cluster.wait_primary(not_node=node, deadline_s=PATIENCE_S)
-    stay_silent("the fence is open under the older daemon", session.send("SELECT 'stale'"))
-    check_refused(node)
-    signal_all(node, held, signal.SIGCONT)
-    cluster.wait_settled(PATIENCE_S)
-    note(cluster.check_rows())

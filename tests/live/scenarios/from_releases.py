@@ -1,24 +1,21 @@
-"""Upgrades of clusters that earlier releases have founded. `make test-upgrade` builds those, and runs these."""
+"""Clusters of earlier releases are converted, or refused. `make test-upgrade` builds those releases, and runs these."""
 
 import signal
+from pathlib import Path
 
-from checks import wait_says
-from helpers.releases import (OLD_PROGRAMS, check_no_gap, check_same_servers, join_witness, replace_and_settle, wait_format,
-                              wait_logs)
-from patience import EARLY_RELEASE, Patience
-from releases import FORMAT_0, FORMAT_1, NEWEST, PATIENCE_S, TODAY, MixedCluster, agreed_facts, check_kept, has_snapshot
-from shell import Failure, now_us, stays, wait_for
-from trial import scenario
+import named_problems
+from checks import failed, hold, wait_says
+from helpers.emergencies import go_on_alone
+from helpers.keys import distrust
+from helpers.releases import (OLD_PROGRAMS, check_no_gap, check_same_servers, check_upgrade, found_in_format, join_witness,
+                              replace_and_settle, wait_format, wait_logs)
+from patience import EARLY_RELEASE
+from releases import FORMATS, NEWEST, PATIENCE_S, RELEASE_9, TODAY, agreed_facts, check_kept, has_snapshot
+from shell import now_us, stays, wait_for
+from trial import scenario, variant
 
-upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS,
-                            patient=Patience("these are the defaults of format 0", failure_timeout="2s", lease_ttl="4s"))
-
-
-def found(stage, release, **shape):
-    cluster = stage.new_cluster(kind=MixedCluster, release=release, **shape)
-    cluster.found()
-    cluster.start_load()
-    return cluster
+SILENCE_S = 5   # so long the Raft leader waits for a member that is not heard
+upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
 
 
 def copies_made(cluster):
@@ -26,203 +23,266 @@ def copies_made(cluster):
                for action in ("clone", "rewind"))
 
 
+def takes_part(node):
+    status = node.status()
+    return bool(status and status["node"]["hello_applied"])
+
+
 def pause(cluster):
     """Returns what the cluster has agreed on."""
-    primary = cluster.wait_settled(PATIENCE_S, [node for node in cluster.nodes if node.daemon_runs()])
+    running = [node for node in cluster.nodes if node.daemon_runs()]
+    primary = cluster.wait_settled(PATIENCE_S, running)
     primary.rmctl("pause")
     wait_for("the guard to be paused", lambda: primary.ask("status")["lease"]["endless"], PATIENCE_S)
+    wait_for("the check to pass", lambda: not any(check_upgrade(node).returncode for node in running), PATIENCE_S, 0.2)
     return agreed_facts(primary)
 
 
-def go_on(cluster, facts):
-    """All daemons are replaced. Nothing is forgotten, and the cluster becomes complete."""
-    wait_format(cluster, NEWEST)
+def reboot_all(cluster):
     for node in cluster.nodes:
-        check_kept(facts, node)
-    cluster.nodes[0].rmctl("unpause")
-    cluster.wait_settled(PATIENCE_S)
-    wait_for("a status without a problem", lambda: all(node.rmctl("status") for node in cluster.nodes), PATIENCE_S, 0.5)
+        node.host.kill()
+        cluster.install(node, TODAY)
+    for node in cluster.nodes:
+        node.boot()
 
 
-def check_new_features(cluster):
-    """What format 0 lacked works with the servers and the schema that it has left."""
+def upgrade_in_order(cluster, note):
+    """The primary comes last. It keeps running, and no write waits."""
     primary = cluster.primary()
-    primary.rmctl("config", "set", "--postgresql", "work_mem", "9MB")
-    wait_for("a shared parameter", lambda: all(node.value("SHOW work_mem") == "9MB" for node in cluster.data_nodes),
-             PATIENCE_S, 0.3)
-    wait_for("today's functions of the repmgr schema",
-             lambda: primary.value("SELECT repmgr.get_repmgrd_pid()") == str(primary.daemon.pid), PATIENCE_S, 0.3)
-    twice = primary.sql("SELECT event FROM repmgr.events GROUP BY node_id, event, event_timestamp HAVING count(*) > 1")
-    if twice:
-        raise Failure(f"repmgr.events has events twice: {twice}")
+    postmasters, begun_us = cluster.postmasters(), now_us()
+    for node in (*cluster.others(primary), primary):
+        cluster.replace(node, TODAY)
+    wait_format(cluster, NEWEST)
+    cluster.writes_go_on()
+    check_same_servers(cluster, postmasters)
+    check_no_gap(cluster, begun_us, note)
 
 
-@upgrade_scenario
-def upgrade_0_host_by_host(stage, note):
-    """from format 0 in a pause, one host after the other; one of them lacks the snapshot and all entries since"""
-    cluster = found(stage, FORMAT_0, data=3, witnesses=0)
-    cluster.live_through_history()
-    primary = cluster.primary()
-    behind, other = cluster.others(primary)
+# Each of the following upgrades all hosts in its own way, and returns what the cluster had agreed on before.
+
+def in_a_pause(cluster, note):
+    facts = pause(cluster)
+    upgrade_in_order(cluster, note)
+    return facts
+
+
+def leave_behind(cluster):
+    """The witness lacks the snapshot of the others, and all entries since."""
+    behind = cluster.witnesses[0]
     behind.stop_daemon()
     cluster.fill_log()
     cluster.fill_log()  # the log before the last snapshot is gone
-    facts, postmasters, copies, begun_us = pause(cluster), cluster.postmasters(), copies_made(cluster), now_us()
+    facts = pause(cluster)
+    hold("the logs are unequal", not has_snapshot(behind))
+    failed(check_upgrade(behind), "rmctl pause")  # its log lacks the pause, but its daemon must start
+    return facts
 
+
+def with_unequal_logs(cluster, note):
+    facts = leave_behind(cluster)
+    upgrade_in_order(cluster, note)
+    hold("the witness has got a snapshot", has_snapshot(cluster.witnesses[0]))
+    return facts
+
+
+def stopped_with_unequal_logs(cluster, _note):
+    facts = leave_behind(cluster)
+    reboot_all(cluster)
+    return facts
+
+
+def with_a_lost_member(cluster, _note):
+    """The others convert without the standby. It comes back with its old log."""
+    primary = cluster.primary()
+    lost, witness = cluster.others(primary)
+    lost.host.kill()
+    wait_for("the primary to go on without it", lambda: primary.value("SHOW synchronous_standby_names") == "", PATIENCE_S, 0.2)
+    facts = pause(cluster)
+    for node in (witness, primary):
+        cluster.replace(node, TODAY)
+    wait_format(cluster, NEWEST, [witness, primary])
+    cluster.writes_go_on()
+    cluster.install(lost, TODAY)
+    lost.boot()
+    return facts
+
+
+def with_an_untrusted_witness(cluster, note):
+    """The witness is needed for the majority, because the standby's daemon is off."""
+    distrust(cluster)
+    facts = pause(cluster)
+    primary = cluster.primary()
+    standby, witness = cluster.others(primary)
+    postmasters, begun_us = cluster.postmasters(), now_us()
+    cluster.replace(witness, TODAY)
+    standby.stop_daemon()
     cluster.replace(primary, TODAY)
-    wait_says(primary, "format 0", "Install this version", f"{other.name} runs an older version")
-    wait_logs(other, "this raftmgrd is too old")
-    cluster.replace(behind, TODAY)
-    wait_format(cluster, 2, [primary, behind])  # the next one waits for every member
-    wait_says(behind, f"{other.name} runs an older version")
-    if not has_snapshot(behind) or not other.daemon_runs():
-        raise Failure(f"{behind.name} should have got a snapshot, and the old daemon of {other.name} should run")
-    cluster.replace(other, TODAY)
-    go_on(cluster, facts)
+    wait_format(cluster, NEWEST, [witness, primary])
+    cluster.replace(standby, TODAY)
+    wait_format(cluster, NEWEST)
+    hold("the witness is still untrusted", primary.status()["members"][-1]["untrusted"])
     check_same_servers(cluster, postmasters)
     check_no_gap(cluster, begun_us, note)
-    if copies_made(cluster) != copies:
-        raise Failure("the upgrade has cloned or rewound a node")
-    check_new_features(cluster)
-    cluster.fail_over()
-    note(cluster.check_rows())
+    return facts
 
 
-@upgrade_scenario
-def upgrade_0_reboot(stage, note):
-    """from format 0 with a reboot of all hosts; the old program then refuses the state, and does no harm"""
-    cluster = found(stage, FORMAT_0)
-    cluster.live_through_history()
-    facts, copies = pause(cluster), copies_made(cluster)
+def kill_daemons_at(cluster, text):
+    """Starts all daemons, and kills them as soon as one of them logs the text."""
+    def count():
+        return sum(node.host.count_in(text, "daemon.log") for node in cluster.nodes)
+    before = count()
     for node in cluster.nodes:
-        node.host.kill()
-        cluster.install(node, TODAY)
+        node.start_daemon()
+    wait_for(f"a daemon to log '{text}'", lambda: count() > before, PATIENCE_S, 0.001)
     for node in cluster.nodes:
-        node.boot()
-    wait_format(cluster, NEWEST)
-    for node in cluster.nodes:
-        check_kept(facts, node)
-
-    for node in cluster.nodes:
-        node.host.kill()
-        cluster.install(node, FORMAT_0)
-        node.boot()
-    wait_for("an old daemon to refuse the log",
-             lambda: any(node.host.count_in("upgrade this node", "daemon.log") for node in cluster.nodes), PATIENCE_S)
-    for node in cluster.nodes:
-        node.host.kill()
-        cluster.install(node, TODAY)
-        node.boot()
-    wait_format(cluster, NEWEST)
-    cluster.wait_settled(PATIENCE_S)  # a slow crash recovery would end in a failover
-    cluster.nodes[0].rmctl("unpause")
-    cluster.wait_settled(PATIENCE_S)
-    if copies_made(cluster) != copies:
-        raise Failure("the upgrade has cloned or rewound a node")
-    cluster.fail_over()
-    note(cluster.check_rows())
+        node.daemon.send_signal(signal.SIGKILL)
+    wait_for("the daemons to end", lambda: not any(node.daemon_runs() for node in cluster.nodes), PATIENCE_S)
 
 
-@upgrade_scenario
-def upgrade_0_two_nodes(stage, note):
-    """from format 0, all daemons at once, which are killed again during their first start; then a witness joins"""
-    cluster = found(stage, FORMAT_0, witnesses=0)
-    cluster.switch_over()
+def with_kills(cluster, _note):
+    """All daemons are killed while they wait, when the leader proposes the conversion, and at the first HELLO."""
     facts, postmasters = pause(cluster), cluster.postmasters()
     for node in cluster.nodes:
         node.stop_daemon(signal.SIGKILL)
         cluster.install(node, TODAY)
+    for text in ("upgrade.waits", "why=FORMAT", "command=hello"):
+        kill_daemons_at(cluster, text)
     for node in cluster.nodes:
         node.start_daemon()
-        cluster.wait_control(node)
-        node.stop_daemon(signal.SIGKILL)
-    for node in cluster.nodes:
-        node.start_daemon()
-    go_on(cluster, facts)
+    wait_format(cluster, NEWEST)
     check_same_servers(cluster, postmasters)
-    join_witness(cluster, TODAY)
+    return facts
+
+
+def shut_down(cluster, _note):
+    """Nobody has paused the cluster, and the old programs are gone."""
+    facts = agreed_facts(cluster.wait_settled(PATIENCE_S))
+    reboot_all(cluster)
+    del facts["primary"]  # a slow crash recovery may end in a failover
+    return facts
+
+
+@variant("upgrade-0-opens", "from format 0, with a reboot and unequal logs", {"number": 0, "way": stopped_with_unequal_logs})
+@variant("upgrade-1-opens", "from format 1", {"number": 1})
+@variant("upgrade-2-opens", "from format 2, with a lost member", {"number": 2, "way": with_a_lost_member})
+@variant("upgrade-3-opens", "from format 3, with an untrusted witness", {"number": 3, "way": with_an_untrusted_witness})
+@variant("upgrade-4-opens", "from format 4, with kills around the conversion", {"number": 4, "way": with_kills})
+@variant("upgrade-5-opens", "from format 5, shut down without a pause", {"number": 5, "way": shut_down})
+@variant("upgrade-6-opens", "from format 6, with unequal logs", {"number": 6, "way": with_unequal_logs})
+@variant("upgrade-7-opens", "from format 7", {"number": 7})
+@upgrade_scenario
+def upgrade_8_opens(stage, note, number=8, way=in_a_pause):
+    """a cluster of an earlier release opens with its rows, members, settings and history, and then fails over"""
+    cluster = found_in_format(stage, FORMATS[number], number)
+    cluster.live_through_history()
+    copies = copies_made(cluster)
+    facts = way(cluster, note)
+    wait_format(cluster, NEWEST)
+    facts["settings"].pop("compatibility", None)
+    for node in cluster.nodes:
+        check_kept(facts, node)
+    cluster.wait_settled(PATIENCE_S).rmctl("unpause")
+    wait_for("the end of the old behaviors", lambda: cluster.status()["compatibility"] == "0.6", PATIENCE_S, 0.2)
+    cluster.wait_settled(PATIENCE_S)
+    hold("no node was cloned or rewound", copies_made(cluster) == copies)
     cluster.fail_over()
     note(cluster.check_rows())
 
 
 @upgrade_scenario
-def upgrade_0_without_pause(stage, note):
-    """from format 0 without a pause: the status says so, and the failover that follows loses nothing"""
-    cluster = found(stage, FORMAT_0)
+def upgrade_3_survivor(stage, note):
+    """the only host that is left of a cluster of format 3 gets today's programs, and is promoted by force"""
+    cluster = found_in_format(stage, FORMATS[3], 3)
+    primary = cluster.primary()
+    survivor, witness = cluster.others(primary)
+    facts = agreed_facts(survivor)
+    for node in (primary, witness, survivor):
+        node.host.kill()
+    cluster.install(survivor, TODAY)
+    survivor.boot()
+    wait_says(survivor, "A majority must run this release", "rmctl standby promote", deadline_s=PATIENCE_S)
+    go_on_alone(survivor)
+    cluster.nodes = [survivor]
+    wait_format(cluster, NEWEST)
+    hold("the survivor is the primary", cluster.wait_primary(deadline_s=PATIENCE_S) is survivor)
+    hold("the history is kept", facts["events"][0] in agreed_facts(survivor)["events"])
+    note(cluster.check_rows())
+
+
+def stored_files(node):
+    return {path: path.read_bytes() for path in Path(node.host.path("state")).rglob("*") if path.is_file()}
+
+
+@variant("upgrade-9-unprepared", "but of 0.9.0 with an old compatibility",
+         {"release": RELEASE_9, "number": 7, "step": ("config", "set", "compatibility", "0.6")})
+@upgrade_scenario
+def upgrade_6_unprepared(stage, note, release=FORMATS[6], number=6, step=("pause",)):
+    """a cluster that cannot roll is refused and unharmed, and the step that is named lets the upgrade go on"""
+    cluster = found_in_format(stage, release, number)
     primary = cluster.primary()
     standby, witness = cluster.others(primary)
-    cluster.replace(standby, TODAY)
-    wait_says(standby, "format 0", "not paused", "rmctl pause")
-    cluster.writes_go_on()
-    cluster.replace(witness, TODAY)
-    cluster.wait_primary(not_node=primary, deadline_s=PATIENCE_S)
-    cluster.writes_go_on()
-    wait_says(standby, f"{primary.name} runs an older version")
-    cluster.replace(primary, TODAY)
-    cluster.wait_settled(PATIENCE_S)
-    note(cluster.check_rows())
-
-
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
-def upgrade_1_rolling(stage, note):
-    """from format 1 host by host under load, with a step back: no failover, no restart, no gap in the writes"""
-    cluster = found(stage, FORMAT_1, data=3, witnesses=0)
-    cluster.fill_log()
-    cluster.live_through_history()
-    primary = cluster.primary()
-    first, last = cluster.others(primary)
+    advice = "rmctl " + " ".join(step)
+    if release == RELEASE_9:
+        hold("the default can roll", check_upgrade(primary).returncode == 0)
+        primary.rmctl("config", "set", "compatibility", "0.4")
+    wait_for("the refusal", lambda: all(check_upgrade(node).returncode == 1 for node in cluster.nodes), PATIENCE_S, 0.2)
     facts, postmasters, begun_us = agreed_facts(primary), cluster.postmasters(), now_us()
-    for node, release in ((first, TODAY), (primary, TODAY), (primary, FORMAT_1), (first, FORMAT_1), (first, TODAY),
-                          (primary, TODAY)):
-        replace_and_settle(cluster, node, release)
-    wait_says(primary, f"{last.name} 0.1.0", f"waits for the upgrade of raftmgr on {last.name}")
-    versions = {member["node_name"]: member["daemon_version"] for member in primary.ask("status")["members"]}
-    if [name for name, version in versions.items() if version == "0.1.0"] != [last.name]:
-        raise Failure(f"only {last.name} runs the old version, but the status has {versions}")
-    wait_format(cluster, 1, [first, primary])
-    replace_and_settle(cluster, last, TODAY)
+    standby.stop_daemon()
+    files = stored_files(standby)
+    failed(check_upgrade(standby), advice)
+    hold("the check changes nothing", stored_files(standby) == files)
+
+    cluster.replace(standby, TODAY)
+    wait_says(standby, advice, f"An earlier release still runs on {primary.name}, {witness.name}")
+    wait_logs(standby, advice)
+    stays("the daemon outside", lambda: standby.daemon_runs() and not takes_part(standby), 2 * SILENCE_S, 0.5)
+    named_problems.wait(standby, "members_too_old", standby)
+    hold("status reports a problem", standby.rmctl("status", check=False).returncode != 0)
+    replace_and_settle(cluster, standby, release)
+    wait_format(cluster, number)
+    check_kept(facts, standby)
+
+    cluster.replace(witness, TODAY)
+    wait_for("the step", lambda: primary.rmctl(*step), PATIENCE_S, 0.5)
+    wait_for("the check to pass", lambda: not any(check_upgrade(node).returncode for node in cluster.nodes), PATIENCE_S, 0.2)
+    if release == RELEASE_9:
+        wait_for("the witness to take part", lambda: takes_part(witness), PATIENCE_S)
+        replace_and_settle(cluster, standby, TODAY)
+    else:
+        cluster.replace(standby, TODAY)
+        wait_says(standby, f"An earlier release still runs on {primary.name}: upgrade raftmgr there")
+        stays("the way back", lambda: primary.daemon_runs() and not takes_part(standby), 2 * SILENCE_S, 0.5)
+    cluster.replace(primary, TODAY)
     wait_format(cluster, NEWEST)
+    primary.rmctl("unpause")
     cluster.writes_go_on()
-    check_no_gap(cluster, begun_us, note)
     check_same_servers(cluster, postmasters)
-    for node in cluster.nodes:
-        check_kept(facts, node)
-    cluster.fail_over()
+    check_no_gap(cluster, begun_us, note)
     note(cluster.check_rows())
 
 
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
-def upgrade_1_mixed(stage, note):
-    """formats 1 and 2 side by side: failovers and joins work, format_max holds, and format 2 shuts the old program out"""
-    cluster = found(stage, FORMAT_1)
-    old_primary = cluster.primary()
-    standby, witness = cluster.others(old_primary)
-    replace_and_settle(cluster, standby, TODAY)
-    cluster.fail_over()  # from the old program to the new one
-    cluster.fail_over()  # and back
-    joined = [join_witness(cluster, TODAY), join_witness(cluster, FORMAT_1)]
+@upgrade_scenario
+def upgrade_1_through_releases(stage, note):
+    """a cluster rolls from format 1 to 0.9.0 and on to today; new members read its whole log from either release"""
+    cluster = found_in_format(stage, FORMATS[1], 1)
 
-    standby.rmctl("config", "set", "format_max", "1")
-    for node in (old_primary, witness, joined[1]):
-        replace_and_settle(cluster, node, TODAY)
-    wait_says(standby, "format_max")
-    cluster.fill_log()  # today's program writes the snapshots of format 1
-    stays("format 1", lambda: standby.ask("status")["format"]["agreed"] == 1, 2)
-    replace_and_settle(cluster, standby, FORMAT_1)
-    check_kept(agreed_facts(standby), old_primary)
-    replace_and_settle(cluster, standby, TODAY)
-    standby.rmctl("config", "set", "format_max", "2")
-    wait_format(cluster, 2)
+    def roll(release, number):
+        primary = cluster.primary()
+        for node in (*cluster.others(primary), primary):
+            replace_and_settle(cluster, node, release)
+        wait_format(cluster, number)
 
-    token, postmasters = agreed_facts(standby)["primary"], cluster.postmasters()
-    standby.stop_daemon()
-    cluster.install(standby, FORMAT_1)
-    standby.start_daemon()
-    wait_logs(standby, "upgrade this node")  # it ends at an entry of format 2, or the others refuse it for lack of a key
-    stays("the old program outside", lambda: not ((standby.status() or {}).get("node") or {}).get("hello_applied"), 2)
-    cluster.writes_go_on()
-    replace_and_settle(cluster, standby, TODAY)
-    if agreed_facts(standby)["primary"] != token:
-        raise Failure("the old program has caused a failover")
-    check_same_servers(cluster, postmasters)
+    for release, number in ((FORMATS[2], 2), (FORMATS[4], 4), (RELEASE_9, 7)):
+        cluster.switch_over()
+        roll(release, number)
+    failed(check_upgrade(cluster.primary()), "compatibility = 0.3.0")
+    cluster.primary().rmctl("config", "set", "compatibility", "0.6")
+    joined = [join_witness(cluster, TODAY)]
+    roll(TODAY, NEWEST)
+    joined.append(join_witness(cluster, TODAY))
+    facts = agreed_facts(cluster.wait_settled(PATIENCE_S))
+    for node in joined:
+        hold(f"{node.name} has got entries, and no snapshot", not has_snapshot(node))
+        wait_for(f"{node.name} to know the history", lambda node=node: check_kept(facts, node) is None, PATIENCE_S, 0.2)
+    cluster.fail_over()
     note(cluster.check_rows())

@@ -9,9 +9,7 @@ import named_problems
 from browser import Browser
 from checks import expect
 from helpers.monitoring import Prometheus, example
-from helpers.releases import OLD_PROGRAMS, found, join_witness, replace_and_settle, wait_format
 from helpers.routes import HAPROXY, example_text
-from releases import FORMAT_6, NEWEST, TODAY
 from shell import Failure, now_us, run, wait_for, write_file
 from trial import scenario
 
@@ -267,31 +265,6 @@ def http_login_on_founder(stage, _note):
     second.configure(http_password_file="")
     second.daemon.send_signal(signal.SIGHUP)
     answers(200, "/status")
-
-
-@scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS)
-def upgrade_6_http(stage, _note):
-    """a node that joins members of 0.6.0 opens its port; after the upgrade, notes name its lack of a login and the old module"""
-    cluster = found(stage, FORMAT_6, witnesses=0)
-    port, primary = Port(cluster), cluster.primary()
-    for node in cluster.nodes:
-        port.write(node.host, "http.password", PASSWORD + "\n")
-        node.configure(http_password_file=node.host.path("http.password"))
-        reload(node)
-    primary.rmctl("config", "set", "http_listen", str(PORT))
-    witness = join_witness(cluster, TODAY)
-    wait_for("the new node's port", lambda: port.code(witness, "/status", scheme="http") == 200, SHOWN_S)
-    for node in reversed(cluster.data_nodes):
-        replace_and_settle(cluster, node, TODAY)
-    wait_format(cluster, NEWEST)
-    replace_and_settle(cluster, witness, TODAY)
-    named_problems.wait(primary, "http_differs", witness, quotes=["no login"])
-    named_problems.wait(primary, "module_outdated", primary)
-    wait_for("notes to leave the exit code alone", lambda: primary.rmctl("status"), SHOWN_S, 0.5)
-    port.answers(200, witness, "/status", scheme="http")
-    named_problems.follow(primary, "module_outdated", primary)
-    cluster.wait_settled()
-    named_problems.wait_gone(primary, "module_outdated")
 
 
 @scenario(root=True, **HTTP)

@@ -1,30 +1,19 @@
 """Routine work loses no failover slot, and leaves no copy of a dropped one."""
 
-import signal
 import time
 
 import named_problems
 from acks import Writer
 from checks import expect, hold, wait_says
 from disturbances import Disk
-from helpers.logical import (COPY_S, EXTENSION, NATIVE, NATIVE_BINDIR, OWN_CLUSTER, WITH_EXTENSION, ExtensionCluster,
-                             NativeCluster, Subscription, found_with_subscriber, has_copy, has_slot, insert, keep_local,
-                             power_off, slot_state, wait_copies, wait_survivable)
-from helpers.releases import wait_format
-from releases import FORMAT_6, NEWEST, TODAY, MixedCluster
+from helpers.logical import (COPY_S, NATIVE, NATIVE_BINDIR, WITH_EXTENSION, ExtensionCluster, NativeCluster,
+                             found_with_subscriber, has_copy, has_slot, insert, keep_local, power_off, slot_state, wait_copies,
+                             wait_survivable)
 from session import Session
 from shell import stays, wait_for
 from trial import scenario, variant
 
 COMMAND_S = 120
-
-
-class MixedNativeCluster(MixedCluster, NativeCluster):
-    """It has failover slots, and each host has its own release."""
-
-
-class MixedExtensionCluster(MixedCluster, ExtensionCluster):
-    """The same with pg_failover_slots."""
 
 
 def switch_to(node):
@@ -139,46 +128,6 @@ def logical_slot_dropped(stage, _note):
     wait_for("the standby's own settings", lambda: standby.value("SHOW hot_standby_feedback") == "off", 15, 0.3)
     wait_survivable(primary)
     hold("status lists no slot", primary.status()["logical_slots"] == [])
-
-
-@scenario(long=True, unfenced="it begins with an earlier release", **NATIVE)
-def upgrade_6_slots(stage, _note):
-    """a copy that 0.6.0 has left behind is kept, and is reported as soon as the printed remedy can remove it"""
-    cluster, subscription = found_with_subscriber(stage, MixedNativeCluster, release=FORMAT_6)
-    primary, standby = cluster.data_nodes
-    worker = int(standby.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'slotsync worker'"))
-    subscription.disable()
-    wait_for("the worker to sleep", lambda: standby.sql(f"SELECT 1 FROM pg_stat_activity WHERE pid = {worker}"
-                                                        " AND wait_event_type = 'Activity'"), 10)
-    standby.host.signal(worker, signal.SIGSTOP)
-    subscription.sql("DROP SUBSCRIPTION sales")
-    wait_for("the end of the copying", lambda: standby.value("SHOW sync_replication_slots") == "off", 15, 0.3)
-    standby.host.signal(worker, signal.SIGCONT)
-    cluster.replace(standby, TODAY)
-    wait_survivable(standby)
-    stays("a status with which the upgrade may go on", lambda: standby.rmctl("status") and has_slot(standby, "sales"), 5, 1)
-    for node in cluster.others(standby):
-        cluster.replace(node, TODAY)
-        cluster.wait_settled()
-    wait_format(cluster, NEWEST)
-    named_problems.wait(primary, "slot_on_standby", standby, quotes=["rmctl slot forget sales"])
-    primary.rmctl("slot", "forget", "sales")
-    wait_dropped(standby, "sales")
-    wait_survivable(primary)
-
-
-@scenario(long=True, unfenced="it begins with an earlier release", program=EXTENSION, **OWN_CLUSTER)
-def upgrade_6_extension(stage, _note):
-    """a standby of 0.6.0 cannot report the copies of pg_failover_slots, so an upgraded primary does not wait for them"""
-    cluster = stage.cluster = stage.new_cluster(kind=MixedExtensionCluster, release=FORMAT_6)
-    cluster.found()
-    primary = cluster.data_nodes[0]
-    Subscription(cluster)
-    wait_survivable(primary)
-    cluster.replace(primary, TODAY)
-    wait_for("the slot in status", lambda: primary.status() and slot_state(primary), 30, 0.3)
-    wait_survivable(primary)
-    stays("the verdict", lambda: primary.rmctl("status", "--survivable"), 5, 1)
 
 
 @scenario(**NATIVE)

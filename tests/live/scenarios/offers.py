@@ -10,7 +10,6 @@ from checks import hold, wait_says
 from helpers.server_settings import found_without_checksums
 from injectors import filter_input, prevent_start
 from patience import Patience
-from releases import FORMAT_5, TODAY, MixedCluster
 from shell import now_us, stays, wait_for
 from trial import scenario
 
@@ -213,28 +212,3 @@ def longer_timeout_is_offered(trial):
     trial.primary.host.thaw()
     named_problems.follow(trial.primary, "near_timeout")
     trial.cluster.config_set("failure_timeout", "3s")
-
-
-@scenario(long=True, durability=None, root=True, bare="the programs of earlier releases found the cluster")
-def upgrade_5_offers(stage, _note):
-    """rmctl and raftmgrd of 0.5.0 and of today, in both pairs: rejoin waits for a healthy standby, but not for lost data"""
-    cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_5)
-    cluster.found()
-    (primary, standby), witness = cluster.data_nodes, cluster.witnesses[0]
-    cluster.replace(witness, TODAY)
-    for daemon, rmctl in ((FORMAT_5, TODAY), (TODAY, FORMAT_5)):
-        cluster.replace(standby, daemon)
-        cluster.wait_settled()
-        cluster.install(standby, rmctl)
-        wait_for("a clean status", lambda: standby.rmctl("status").returncode == 0, WAIT_S)
-        check_commands_wait(primary, standby)
-        standby.host.kill()
-        os.unlink(os.path.join(standby.data, "global", "pg_control"))
-        cluster.install(standby, daemon)
-        standby.boot()
-        named_problems.wait(witness, "standby_without_data")
-        wait_says(primary, f"rmctl node reinit {standby.name}")
-        cluster.install(standby, rmctl)
-        hold("node rejoin gives up", standby.rmctl("node", "rejoin", check=False, timeout_s=20).returncode == 24)
-        cluster.install(standby, daemon)
-        named_problems.follow(witness, "standby_without_data")

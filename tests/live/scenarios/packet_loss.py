@@ -4,7 +4,6 @@ import named_problems
 from checks import hold
 from injectors import filter_input, lose_packets
 from patience import Patience
-from releases import FORMAT_7, TODAY, MixedCluster
 from shell import Failure, now_us, stays, wait_for
 from trial import scenario
 
@@ -122,22 +121,3 @@ def losses_that_name_nobody(trial):
     names_nobody(cluster, WATCH_S / 2, cluster.others(standby))
     standby.boot()
     names_nobody(cluster, WATCH_S / 2)
-
-
-@scenario(long=True, durability=None, root=True, bare="the programs of an earlier release found the cluster")
-def upgrade_7_packet_loss(stage, _note):
-    """members of an earlier release measure nothing: nobody is named without a comparison, and they read the new reports"""
-    cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_7)
-    cluster.found()
-    (primary, standby), witness = cluster.data_nodes, cluster.witnesses[0]
-    cluster.replace(standby, TODAY)
-    cluster.wait_settled()
-    repair = lose_sent(standby, 30)
-    names_nobody(cluster, WATCH_S, [standby])
-    hold("no restart is offered", "rmctl restart" not in standby.status_text())
-    cluster.replace(witness, TODAY)
-    named_problems.wait(witness, "packet_loss", standby)
-    repair()
-    named_problems.wait_gone(witness, "packet_loss")
-    cluster.wait_settled()
-    hold("the earlier release finds no fault", primary.rmctl("cluster", "crosscheck", check=False).returncode == 0)

@@ -12,9 +12,8 @@ import named_problems
 from cluster import Cluster
 from helpers.hosts import DebianCluster
 from helpers.logs import log_lines
-from helpers.replaced_conf import (ADOPTED, BARE, HOSTILE, INSERT, KEPT, PATIENCE_S, Watch, adopted, changes, lock, main_file,
-                                   reload, template)
-from releases import FORMAT_3, TODAY, MixedCluster
+from helpers.replaced_conf import (ADOPTED, BARE, HOSTILE, INSERT, PATIENCE_S, Watch, adopted, changes, lock, main_file, reload,
+                                   template)
 from shell import Failure, read_file, wait_for, write_file
 from trial import scenario, variant
 
@@ -278,35 +277,3 @@ def copy_of_adopted_server(stage, _note):
     if "raftmgr" in read_file(path) or copy.value("SHOW work_mem") != "7MB":
         raise Failure(f"the copy's postgresql.auto.conf has: {read_file(path)}")
     copy.host.kill()
-
-
-@scenario(long=True, **ADOPTED)
-def pin_over_releases(stage, _note):
-    """servers that a release has adopted get the pin from the new daemon, and obey the old one again afterwards"""
-    release = FORMAT_3
-    cluster = stage.new_cluster(kind=MixedCluster, release=release)
-    cluster.found()
-    primary = cluster.primary()
-    share(cluster, "work_mem", "5MB")
-    primary.rmctl("config", "set", "format_max", "3")  # keeps the way back open
-    for node in cluster.nodes:
-        cluster.replace(node, TODAY)
-    cluster.wait_settled()
-    wait_pin(primary)
-    wait_for("the start file", lambda: "shared" in read_file(os.path.join(cluster.data_nodes[1].data, "raftmgr.start.conf")),
-             PATIENCE_S)
-    # A cluster from 0.3.0 has compatibility = 0.3, with which postgresql.conf may set synchronous_commit.
-    watch = Watch(cluster.data_nodes, tuple(name for name in KEPT if name != "synchronous_commit"))
-    for node in cluster.data_nodes:
-        put(node, template(node) + HOSTILE)
-        reload(node)
-    watch.check("the replacement")
-    cluster.replace(primary, release)
-    primary.sql("ALTER SYSTEM SET jit = off")
-    cluster.wait_settled()
-    wanted = primary.value("SHOW synchronous_standby_names")
-    for durability, names in (("async", ""), ("quorum", wanted)):
-        cluster.config_set("durability", durability)
-        wait_for(f"the durability {durability}", lambda names=names: primary.value(
-            "SELECT '.' || current_setting('synchronous_standby_names')") == "." + names, PATIENCE_S, 0.1)
-    cluster.wait_settled()

@@ -1,9 +1,6 @@
-"""A source that raftmgr manages comes to no harm from a standby cluster, whichever release it runs."""
-
-import os
+"""A source that raftmgr manages comes to no harm from a standby cluster."""
 
 from regions import FOLLOW_S, OWN, check_follows, conninfo, standby_cluster
-from releases import FORMAT_5, TODAY, MixedCluster
 from shell import stays, wait_for
 from trial import scenario
 from wal import position, write_segments
@@ -11,19 +8,10 @@ from wal import position, write_segments
 STREAMS = "SELECT slot_name FROM pg_replication_slots WHERE active AND slot_name ~ 'follower_'"
 
 
-class MixedRegions(MixedCluster):
-    """The hosts of the second region have no programs yet, and get today's."""
-
-    def make_secret(self):
-        for node in self.nodes:
-            if not os.path.isdir(node.host.path("bin")):
-                self.install(node, TODAY)
-        super().make_secret()
-
-
-def leave_standby(stage, release):
-    """The node streams from the source's standby, as it may during any switchover, and then from the primary."""
-    source = stage.new_cluster(2, 0, kind=MixedRegions, release=release)
+@scenario(**OWN)
+def source_standby_is_left(stage, _note):
+    """The slot on a standby that the node has left keeps only the WAL since the primary's last checkpoint."""
+    source = stage.new_cluster(2, 0)
     source.found()
     primary, standby = source.data_nodes
     region = standby_cluster(source, 1, 0, ("--source", conninfo([standby])))
@@ -39,15 +27,3 @@ def leave_standby(stage, release):
     write_segments(primary, 4)
     check_follows(region, primary)
     stays("the WAL for a rewind", lambda: position(standby, slot) <= position(primary, "raftmgr_rewind"), 6)
-
-
-@scenario(**OWN)
-def source_standby_is_left(stage, _note):
-    """The slot on a standby that the node has left keeps only the WAL since the primary's last checkpoint."""
-    leave_standby(stage, TODAY)
-
-
-@scenario(long=True, **OWN)
-def upgrade_5_source(stage, _note):
-    """Likewise with 0.5.0 at the source, which never moves a slot that a client has used."""
-    leave_standby(stage, FORMAT_5)

@@ -5,10 +5,11 @@ import shutil
 
 from helpers.clones import Backups
 from helpers.logs import RESTART_S, daemon_log
+from helpers.releases import wait_format
 from helpers.rewinds import Rewinds
 from patience import EARLY_RELEASE
 from place import alive
-from releases import FORMAT_0, FORMAT_1, PATIENCE_S, TODAY, MixedCluster
+from releases import FORMAT_0, FORMAT_1, NEWEST, PATIENCE_S, RELEASE_9, TODAY, MixedCluster
 from shell import Failure, stays, wait_for
 from trial import scenario, variant
 
@@ -29,12 +30,16 @@ def found(stage, release, replaced):
 def upgrade_all(cluster, release, first):
     """As the manual says for this release. The daemon of `first` ends first."""
     primary = cluster.primary()
-    if release == FORMAT_0:
-        primary.rmctl("pause")
+    primary.rmctl("pause")
     for node in [first] + cluster.others(first, primary) + [primary]:
-        cluster.replace(node, TODAY)
-    if release == FORMAT_0:
-        wait_for("the end of the pause", lambda: primary.rmctl("unpause"), PATIENCE_S, 0.5)
+        if release == FORMAT_0:  # PostgreSQL and its guard must end too
+            node.host.kill()
+            cluster.install(node, TODAY)
+            node.boot()
+        else:
+            cluster.replace(node, TODAY)
+    wait_format(cluster, NEWEST)
+    cluster.wait_primary(deadline_s=PATIENCE_S).rmctl("unpause")
 
 
 @variant("upgrade-0-in-rewind", "from 02c6a0d: the node may be cloned", given={"release": FORMAT_0})
@@ -82,16 +87,16 @@ def end_clone(cluster, node, note):
     note(cluster.check_rows())
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
-def upgrade_1_in_clone(stage, note):
-    """33cd4d1 is replaced in the middle of a clone, and comes back in the middle of the next one"""
-    cluster, programs, node = begin_clone(stage, FORMAT_1)
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_9_in_clone(stage, note):
+    """0.9.0 is replaced in the middle of a clone, and comes back in the middle of the next one"""
+    cluster, programs, node = begin_clone(stage, RELEASE_9)
     before = set(programs.pids(node))
     cluster.replace(node, TODAY)
     wait_for("another clone", lambda: set(programs.pids(node)) - before, PATIENCE_S)
     programs.half_way(node)
     programs.hurry()
-    cluster.replace(node, FORMAT_1)
+    cluster.replace(node, RELEASE_9)
     end_clone(cluster, node, note)
 
 
@@ -104,10 +109,10 @@ def upgrade_0_in_clone(stage, note):
     end_clone(cluster, node, note)
 
 
-@scenario(durability=(), root=True, long=True, bare=BARE, unfenced="the earlier release has no module", patient=EARLY_RELEASE)
-def upgrade_1_slow_way_back(stage, note):
-    """the primary alone is upgraded, and takes 10 s to go back to 33cd4d1: its guard is replaced, its server is not"""
-    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=FORMAT_1)
+@scenario(durability=(), root=True, long=True, bare=BARE)
+def upgrade_9_slow_way_back(stage, note):
+    """the primary alone is upgraded, and takes 10 s to go back to 0.9.0: its guard is replaced, its server is not"""
+    cluster = stage.cluster = stage.new_cluster(kind=MixedCluster, release=RELEASE_9)
     cluster.found()
     cluster.start_load()
     primary = cluster.primary()
@@ -120,10 +125,9 @@ def upgrade_1_slow_way_back(stage, note):
     cluster.wait_settled(PATIENCE_S)
     primary.stop_daemon()
     stays("the primary's server", lambda: cluster.postmasters() == servers, RESTART_S)
-    cluster.replace(primary, FORMAT_1)
+    cluster.replace(primary, RELEASE_9)
     if cluster.wait_settled(PATIENCE_S) is not primary or cluster.postmasters() != servers:
         raise Failure("PostgreSQL was restarted")
-    lease_ttl = primary.ask("config_show")["cluster"]["lease_ttl"]
-    if lease_ttl != EARLY_RELEASE.timeouts["lease_ttl"] or not alive(guard[0]):
-        raise Failure(f"lease_ttl is {lease_ttl}, or the guard {guard} has ended")
+    if not alive(guard[0]):
+        raise Failure(f"the guard {guard} has ended")
     note(cluster.check_rows())
