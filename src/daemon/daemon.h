@@ -99,7 +99,6 @@ struct daemon {
     struct preparation *preparation;   /* likewise */
     struct founding founding;
     struct join join;
-    struct older_peers older_peers;
     struct copies copies;
     struct admission admission;
     struct addresses addresses;

@@ -61,8 +61,7 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
         keys_accuse(&daemon->keys, hello->proof, "a request for files");
     else if (ours && hello->doubt && live_is_posing(daemon, hello))
         keys_accuse(&daemon->keys, hello->proof, "a call as another member");
-    if (ours && !hello->doubt &&
-        !older_peers_admit(&daemon->older_peers, daemon->net, hello, clock_boot_us(), ret_reason, size))
+    if (ours && !hello->doubt && !older_peers_admit(daemon->net, hello, ret_reason, size))
         return false;
     struct admit_answer answer = live_judge_peer(daemon, hello);
     switch (answer.verdict) {
@@ -284,7 +283,7 @@ void live_keep_peers(struct daemon *daemon)
     uint64_t peers[ADDRESSES_MAX] = { 0 };
 
     copies_turn(&daemon->copies, daemon->manager, clock_boot_us());
-    older_peers_turn(&daemon->older_peers, daemon->net, daemon->manager, clock_boot_us());
+    older_peers_note_state(daemon->net, manager_snapshot(daemon->manager).cluster);
     if (daemon->peers_version == cluster->version || cluster->cluster_id == 0)
         return;
     daemon->peers_version = cluster->version;

@@ -349,6 +349,9 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     const char *node_name = self ? self->name : manager->config.self.name;
 
     problems->count = problems->unlisted = 0;
+    if (!manager->node.hello && border_holds(manager_known_cluster(manager)))
+        problems_add(problems, PROBLEM_MEMBERS_TOO_OLD,
+                     "its raftmgrd takes no part until the cluster of the earlier release has been converted");
     /* Reports lost commits even when the log has KEEP, because another member may not have applied that yet. */
     if (confirmed_are_missed(&manager->node) && self)
         problems_add(problems, PROBLEM_COMMITS_LOST, KEEPS_COMMITS);

@@ -27,8 +27,7 @@ static void upgrade_add_reasons(struct overview *overview)
     size_t size = sizeof overview->upgrade_waits_for;
 
     if (upgrade->held_at != 0 && upgrade->held_at < upgrade->wanted)
-        (void)text_print(text, size,
-                         "\"rmctl config set " FORMAT_MAX_SETTING " none\"");
+        (void)text_print(text, size, "\"rmctl config set " FORMAT_MAX_SETTING " none\"");
     upgrade_name_members(overview, upgrade->older, "the upgrade of raftmgr on ", "");
     upgrade_name_members(overview, upgrade->unheard, "a heartbeat from raftmgrd on ",
                          " (start it, or run \"rmctl member remove NODE\")");

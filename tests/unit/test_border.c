@@ -124,6 +124,7 @@ static void holds_only_what_it_cannot_operate(void)
         CU_ASSERT_EQUAL(border_is_prepared(cluster), rows[i].prepared);
         CU_ASSERT_EQUAL(turn(), rows[i].holds ? COMMAND_COUNT : COMMAND_HELLO);
         CU_ASSERT_EQUAL(logged[0] != '\0', rows[i].holds);
+        CU_ASSERT_EQUAL(problems_named(&manager->report.problems, PROBLEM_MEMBERS_TOO_OLD) != NULL, rows[i].holds);
     }
     memset(cluster, 0, sizeof *cluster);
     CU_ASSERT(border_is_prepared(cluster) && !border_holds(cluster));
@@ -201,7 +202,8 @@ static void names_the_step(void)
     manager_note_earlier(manager, raft_id_of(B), WORLD_NOW_US);
     (void)turn();
     CU_ASSERT_PTR_NOT_NULL(strstr(logged, "rmctl pause"));
-    expect_status("cannot operate format 5, and failover is not paused. With the earlier release, run \"rmctl pause\".");
+    expect_status(
+        "cannot operate format 5, and failover is not paused. With the earlier release, run \"rmctl pause\".");
     cluster->origin = ORIGIN_FORMAT0_OPEN;
     expect_status("and stop PostgreSQL and its guard");
 

@@ -160,7 +160,6 @@ static void failed_actions_have_their_names(void)
 
 static void faults_of_the_daemon_have_their_names(void)
 {
-    TELLS(SOURCE_OLDER_PEERS, "members_too_old");
     TELLS(SOURCE_COPY, "member_duplicated");
     TELLS(SOURCE_WAL_FOLDER, "wal_directory_missing");
     TELLS(SOURCE_WAL_DAMAGE, "wal_damaged");

@@ -68,7 +68,8 @@ bool border_make_entry(const struct cluster *cluster, struct command *ret_comman
         ret_command->format = FORMAT_NEWEST;
         return true;
     }
-    /* The value has no effect any more. Left in the state, it would keep out each daemon that starts after the pause. */
+    /* The value has no effect any more. Left in the state, it would keep out each daemon that starts after the pause.
+     */
     ret_command->kind = COMMAND_POLICY;
     ret_command->format = cluster->format;
     ret_command->policy.policy = cluster->policy;
@@ -76,7 +77,7 @@ bool border_make_entry(const struct cluster *cluster, struct command *ret_comman
     ret_command->policy.policy_version = cluster->policy_version;
     (void)text_print(ret_command->policy.change, sizeof ret_command->policy.change,
                      "the upgrade has changed compatibility from %s to 0.6. Check your scripts: see "
-"\"Scripts for earlier releases\" in the manual",
+                     "\"Scripts for earlier releases\" in the manual",
                      compatibility_name(compatibility_of(cluster)));
     return true;
 }

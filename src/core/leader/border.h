@@ -2,7 +2,8 @@
  * border.h - keeps a daemon out of a cluster that it cannot operate, and converts that cluster.
  *
  * All other deciding code assumes format 7 or later, and has none of the behaviors that `compatibility` once chose.
- * While the border holds, a daemon sends no HELLO. It votes and replicates, but grants no lease and starts nothing (R10).
+ * While the border holds, a daemon sends no HELLO. It votes and replicates, but grants no lease and starts nothing
+ * (R10).
  *
  * The conversion is the entry FORMAT. Raft gives all members the same entries before it, and no file is rewritten, so
  * after a crash it is either committed or proposed again. It waits while a daemon of an earlier release is heard,
