@@ -137,7 +137,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DELETE_ON_ERROR:
 .SUFFIXES:
 .PHONY: all deps deps-strict deps-all need-deps need-cunit test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-next-debian test-hosts-major dist clean help helpers FORCE
-.PHONY: layers circles safety-core observers one-way file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
+.PHONY: layers circles safety-core observers one-way one-format file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
 
@@ -291,6 +291,9 @@ observers: $(call objects,base) $(call objects,guard) $(call objects,pg) ## noth
 
 one-way: $(call objects,*) ## only the files of tests/lint/one-way.txt ask the kernel to change files or to start programs
 	@nm -A -u $^ | awk -v top=$(BUILD)/obj/ -f tests/lint/one-way.awk tests/lint/one-way.txt - $(call sources,*)
+
+one-format: ## only core/log and the places of tests/lint/one-format.txt read a format or a peer's release
+	@tests/lint/one_format.py
 
 file-calls: $(BUILD)/bin/raftmgrd ## raftmgrd calls no function of a library that could wait for a disk without the lease thread
 	@nm -D -u $< | awk -f tests/lint/file-calls.awk src/daemon/disk_wraps.def tests/lint/no-files.txt -
