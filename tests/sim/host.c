@@ -31,12 +31,6 @@ static void port_send(void *ctx, uint64_t raft_id, const struct message *message
 
 static void port_propose(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket)
 {
-    AUTO(buf) founding = { .max = COMMAND_BYTES_MAX };
-
-    if (versions_rewrite_found(ctx, bytes, length, &founding)) {
-        bytes = founding.bytes;
-        length = founding.length;
-    }
     if (!plant_drops(ctx, bytes, length, ticket))
         group_propose(ctx, ENTRY_COMMAND, bytes, length, ticket);
 }

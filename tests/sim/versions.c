@@ -13,7 +13,6 @@
 #define OLDER_FORMAT (FORMAT_NEWEST - 1)
 
 static const struct release older_release = { OLDER_FORMAT, OLDER_FORMAT, "the older release" };
-static const struct release newer_release = { OLDER_FORMAT, FORMAT_NEWEST, RAFTMGR_VERSION };
 
 void versions_draw(struct world *world)
 {
@@ -37,7 +36,7 @@ struct release versions_start(struct host *host)
 
     versions->stopped[host->index] = false;
     if (!versions->older[host->index])
-        return newer_release;
+        return release_this;
     world_trace(host, "runs %s", older_release.version);
     assert(versions->older_count < VERSIONS_STARTS);
     versions->older_starts[versions->older_count++] =
@@ -45,23 +44,11 @@ struct release versions_start(struct host *host)
     return older_release;
 }
 
-bool versions_rewrite_found(const struct host *host, const uint8_t *bytes, size_t length, struct buf *ret)
-{
-    struct command command;
-
-    if (host->world->versions.mixed || format_of(bytes, length) == FORMAT_NEWEST ||
-        command_decode(bytes, length, &command, NULL) < 0 || command.kind != COMMAND_FOUND)
-        return false;
-    command.format = FORMAT_NEWEST;
-    command_encode(&command, ret);
-    return true;
-}
-
 static void versions_install(struct host *host, bool older)
 {
     struct world *world = host->world;
 
-    world_trace(host, "operator: installs %s", older ? older_release.version : newer_release.version);
+    world_trace(host, "operator: installs %s", older ? older_release.version : release_this.version);
     world->versions.older[host->index] = older;
     if (!host->daemon_up)
         return;

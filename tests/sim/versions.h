@@ -31,9 +31,6 @@ void versions_draw(struct world *world);
 /* The program of the daemon that starts on this host now. */
 struct release versions_start(struct host *host);
 void versions_moment(struct world *world);
-/* True: the command is the FOUND of a run with one release, and *ret has it in the newest format. */
-[[nodiscard]] bool versions_rewrite_found(const struct host *host, const uint8_t *bytes, size_t length,
-                                          struct buf *ret);
 /* The daemon cannot read an entry or a snapshot. It does nothing more until the operator has upgraded it. */
 void versions_stop(struct host *host, const char *error);
 /* Gives the message as its receiver decodes it. False: it cannot. */
