@@ -505,7 +505,7 @@ class Cluster:
             done = node.rmctl("member", "set", witness.name, "untrusted", "no", "--force", check=False)
             if not done.returncode:
                 return
-            if "--force" not in done.stderr and "older" not in done.stderr:
+            if not any(words in done.stderr for words in ("--force", "older", "unknown command")):
                 raise Failure(f"the choice to trust {witness.name} is refused: {done.stderr}")
 
     # --- around a scenario; a bare cluster has nothing to do ---
