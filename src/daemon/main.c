@@ -426,7 +426,7 @@ static int main_check_upgrade(struct daemon *daemon, const char *path)
     if (!failed && geteuid() == 0)
         failed = main_leave_root(path_user_find(daemon->settings.state_directory), &err);
     if (!failed)
-        failed = upgrade_check(&daemon->settings, &err);
+        failed = upgrade_check_host(&daemon->settings, &err);
     if (failed)
         main_print("ERROR", err.text);
     else

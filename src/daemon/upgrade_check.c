@@ -39,7 +39,7 @@ static int upgrade_check_read(const char *directory, struct upgrade_reading *rea
     return 0;
 }
 
-int upgrade_check(const struct settings *settings, struct err *err)
+int upgrade_check_host(const struct settings *settings, struct err *err)
 {
     const struct path directory = our_file_path(OUR_FILE_RAFT, settings->state_directory);
     char step[ERR_TEXT_MAX / 2];

@@ -322,7 +322,7 @@ static void check_peek(const char *stored)
     CU_ASSERT_EQUAL(consensus_peek(path_of("%s/state/raft", stored).text, take_peeked, &peeked, NULL), 0);
     CU_ASSERT(peeked.version == cluster.version && peeked.record_count == cluster.record_count);
     (void)text_print(in_place.state_directory, sizeof in_place.state_directory, "%s/state", stored);
-    CU_ASSERT_EQUAL(upgrade_check(&in_place, NULL), border_is_prepared(&cluster) ? 0 : -(int)ERR_REFUSED);
+    CU_ASSERT_EQUAL(upgrade_check_host(&in_place, NULL), border_is_prepared(&cluster) ? 0 : -(int)ERR_REFUSED);
 }
 
 static void open_stored(uint32_t format, const char *name)
@@ -487,13 +487,13 @@ static void the_check_passes_only_a_missing_log(void)
     struct err err = { 0 };
 
     (void)unit_path(settings.state_directory, sizeof settings.state_directory, "checked");
-    CU_ASSERT_EQUAL(upgrade_check(&settings, NULL), 0);
+    CU_ASSERT_EQUAL(upgrade_check_host(&settings, NULL), 0);
     CU_ASSERT_EQUAL(mkdir(settings.state_directory, 0700), 0);
     const struct path raft = path_of("%s/raft", settings.state_directory);
     copy_files("tests/golden/format/7/witness-log/state/raft", raft.text);
-    CU_ASSERT_EQUAL(upgrade_check(&settings, NULL), 0);
+    CU_ASSERT_EQUAL(upgrade_check_host(&settings, NULL), 0);
     CU_ASSERT_EQUAL(unlink(path_of("%s/0000000000000046-0000000000000161", raft.text).text), 0);
-    CU_ASSERT_EQUAL(upgrade_check(&settings, &err), -(int)ERR_CORRUPT);
+    CU_ASSERT_EQUAL(upgrade_check_host(&settings, &err), -(int)ERR_CORRUPT);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "lacks entry 46"));
 }
 
