@@ -16,7 +16,8 @@ static void propose_as_leader(struct manager *manager, struct command *command, 
         command->start_no = border_find_start_no(&manager->cluster, command->raft_id);
     command_encode(command, &bytes);
     assert(!bytes.failed);
-    if (!manager_may_propose(manager, command, manager->node.raft_id, now_us))
+    /* A leader's POLICY is the conversion's. It repeats stored settings, which today's limits must not refuse. */
+    if (command->kind != COMMAND_POLICY && !manager_may_propose(manager, command, manager->node.raft_id, now_us))
         return;
     if (command->kind == COMMAND_ADD)
         leader_observe_add(&manager->lead, &command->add.requirement);

@@ -94,6 +94,7 @@ static inline void world_make(struct world *world)
     world->settings.node_kind = NODE_WITNESS;
     (void)text_copy(world->settings.node_name, sizeof world->settings.node_name, "node9");
     agreed_four(cluster, 1);
+    cluster->policy.compatibility = COMPATIBILITY_0_6;
     const struct member *self = cluster_member(cluster, W);
     manager->config.self = *self;
     manager->config.daemon_pid = 71;

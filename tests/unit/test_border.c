@@ -135,6 +135,7 @@ static void converts_and_then_takes_part(void)
     struct command pause = { .kind = COMMAND_PAUSE };
 
     begin(3, COMPATIBILITY_0_5, PAUSE_OFF);
+    cluster->policy.voters_max = 4; /* nobody could set that */
     CU_ASSERT_EQUAL(manager_submit(manager, &pause, WORLD_NOW_US, NULL), -(int)ERR_REFUSED);
     hear_all_upgraded();
     CU_ASSERT_EQUAL_FATAL(turn(), COMMAND_FORMAT);
@@ -252,7 +253,7 @@ static bool commit(struct command *command, const struct member *leader)
     command->raft_id = leader->raft_id;
     command->start_no = border_find_start_no(cluster, leader->raft_id);
     command_encode(command, &bytes);
-    return proposal_check(cluster, command, leader->raft_id, NULL) == 0 &&
+    return (command->kind == COMMAND_POLICY || proposal_check(cluster, command, leader->raft_id, NULL) == 0) &&
            cluster_apply_entry(cluster, bytes.bytes, bytes.length, &applied, NULL) == 0 && applied.result == APPLY_OK;
 }
 

@@ -491,7 +491,8 @@ static void the_check_passes_only_a_missing_log(void)
     CU_ASSERT_EQUAL(mkdir(settings.state_directory, 0700), 0);
     const struct path raft = path_of("%s/raft", settings.state_directory);
     copy_files("tests/golden/format/7/witness-log/state/raft", raft.text);
-    CU_ASSERT_EQUAL(upgrade_check_host(&settings, NULL), 0);
+    CU_ASSERT_EQUAL(upgrade_check_host(&settings, &err), -(int)ERR_REFUSED);
+    CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "compatibility = 0.3.0"));
     CU_ASSERT_EQUAL(unlink(path_of("%s/0000000000000046-0000000000000161", raft.text).text), 0);
     CU_ASSERT_EQUAL(upgrade_check_host(&settings, &err), -(int)ERR_CORRUPT);
     CU_ASSERT_PTR_NOT_NULL(strstr(err.text, "lacks entry 46"));
