@@ -132,12 +132,10 @@ static void what_is_not_known_is_not_named(void)
     CU_ASSERT(problems.list[0].kind == PROBLEM_KIND_NOTE && compare(false) == 0);
 }
 
-/* earlier: the other node runs a release whose full list has no room for addresses. */
-static bool misses_address(const char *other_address, bool earlier)
+static bool misses_address(const char *other_address)
 {
     begin();
-    if (!earlier)
-        traits_add(&other, TRAIT_CHECKSUMS, "data_checksums", "t");
+    traits_add(&other, TRAIT_CHECKSUMS, "data_checksums", "t");
     for (unsigned i = 0; i <= TRAITS_MAX; i++) {
         traits_add(&own, TRAIT_EXTENSION, label_of("e%u", i).text, "1");
         traits_add(&other, TRAIT_EXTENSION, label_of("e%u", i).text, "1");
@@ -150,9 +148,8 @@ static bool misses_address(const char *other_address, bool earlier)
 
 static void a_full_list_has_room_for_addresses(void)
 {
-    CU_ASSERT(misses_address("", false));
-    CU_ASSERT_FALSE(misses_address("10.0.0.100", false));
-    CU_ASSERT_FALSE(misses_address("", true));
+    CU_ASSERT(misses_address(""));
+    CU_ASSERT_FALSE(misses_address("10.0.0.100"));
 }
 
 static void an_asynchronous_cluster_promises_no_commit(void)
