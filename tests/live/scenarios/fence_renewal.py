@@ -1,6 +1,8 @@
 """The cluster restarts a server whose fence module is outdated or not loaded, unless that would not help."""
 
 import os
+import shutil
+import signal
 from pathlib import Path
 
 import named_problems
@@ -9,12 +11,13 @@ from cluster import server_major
 from helpers import hangs, releases
 from helpers.backups import begin_slow_backup
 from helpers.fence import Session, ask_for_module, wait_module
-from releases import FORMAT_8, PATIENCE_S, RELEASE_9, TODAY
+from releases import FORMAT_3, FORMAT_8, PATIENCE_S, RELEASE_9, TODAY, programs_of
 from shell import stays, wait_for
 from trial import scenario, variant
 
 DELAY_S = 300   # from the upgrade of the last data node
 STEP_S = 30     # far longer than the cluster takes from one restart to the next
+STOP_S = 12     # far longer than a lease, and shorter than any grace of a module
 TURNS_IT_ON = "it turns the module on by itself"
 
 
@@ -56,6 +59,34 @@ def upgrade_9_module_unloadable(stage, _note):
     wait_for("the standby's restart", lambda: "module_failed" in named_problems.names(primary), DELAY_S + PATIENCE_S, 1)
     stays("the primary's server", lambda: primary.postmaster() == before, STEP_S, 1)
     hold("the primary has a module", primary.runs_module())
+
+
+@scenario(durability=(), bare=releases.OLD_PROGRAMS, long=True)
+def upgrade_3_module(stage, note):
+    """the module of 0.3.0 counts as none: the guard stops its server at the end of the lease, but not one with today's"""
+    cluster = releases.found(stage, TODAY, data=2, witnesses=1)
+    name = f"raftmgr-fence-{server_major()}.so"
+    node = cluster.primary()
+    os.remove(node.host.path("bin", name))
+    shutil.copy(os.path.join(programs_of(FORMAT_3), name), node.host.path("bin", name))
+    node.rmctl("restart", timeout_s=PATIENCE_S)
+    hold("the primary has stayed, and has a module", cluster.wait_settled(PATIENCE_S) is node and node.runs_module())
+    cluster.install(node, TODAY)
+    named_problems.wait(node, "module_pending", node)
+    node.host.signal(node.daemon.pid, signal.SIGSTOP)
+    wait_for("the guard to stop the server", lambda: not node.postmaster(), STOP_S, 0.2)
+    node.host.signal(node.daemon.pid, signal.SIGCONT)
+
+    node = cluster.wait_settled(PATIENCE_S)
+    wait_module(node, "on")
+    before = node.postmaster()
+    for member in cluster.nodes:
+        member.host.signal(member.daemon.pid, signal.SIGSTOP)
+    stays("the server with today's module", lambda: node.postmaster() == before, STOP_S, 1)
+    for member in cluster.nodes:
+        member.host.signal(member.daemon.pid, signal.SIGCONT)
+    cluster.wait_settled(PATIENCE_S)
+    note(cluster.check_rows())
 
 
 @scenario(durability=(), root=True, bare="its backup takes minutes", unfenced=TURNS_IT_ON, long=True)
