@@ -11,3 +11,11 @@ conditions: ## list the conditions of F="file ..." that no unit test needs; SINC
 	@tests/conditions/run --build=$(BUILD) --since='$(SINCE)' --suites='$(T)' --objects='$(UNIT_OBJECTS)' \
 		--compile='$(CC) $(CSTD) -fPIE -DRAFTMGR_VERSION=\"$(VERSION)\" -Isrc -I$(BUILD)/gen $(RAFT_CFLAGS) $(PKG_CFLAGS)' \
 		--link='$(LDFLAGS_ALL) -Wl,-S,--as-needed $(BUILD)/test/unit/libraftmgr.a -lcunit $(LIBS_ALL)' $(ARGS) $(F)
+
+.PHONY: rule-mutants
+STEPS_DIR := $(BUILD)/test/unit-format_steps
+
+rule-mutants: ## let each rule of the log see another format, which the recorded steps must notice
+	+@$(MAKE) unit-bin T=format_steps UNIT_DIRS="base core"
+	@tests/upgrade/mutants $(BUILD)/mutants '$(CC) $(CSTD) $(OPT) -Isrc -I$(BUILD)/gen' \
+		'$(STEPS_DIR)/main.o $(BUILD)/test/unit/test_format_steps.o $(STEPS_DIR)/libraftmgr.a -lcunit $(LIBS_ALL)'

@@ -1,6 +1,8 @@
 /*
  * test_format_steps.c - today's rules do with a command of an earlier format exactly what its release did: the same
  * result, and the same state, byte for byte. The releases recorded the steps themselves (tests/upgrade/recorder.c).
+ * The steps in rules.txt are chosen so that each condition on the format matters to one: `make rule-mutants` checks
+ * that.
  *
  * `make test-upgrade` records many more, and names their directory in RAFTMGR_STEPS.
  */
@@ -13,6 +15,7 @@
 
 #include <stdlib.h>
 
+#define GOLDEN "tests/golden/format"
 #define SHOWN_MAX 5
 #define FORMAT_0_COMMANDS 20
 #define FORMAT_1_COMMANDS 29
@@ -27,13 +30,16 @@
 
 enum field { FIELD_MARK, FIELD_CLASS, FIELD_STATE, FIELD_COMMAND, FIELD_RESULT, FIELD_HASH, FIELD_COUNT };
 
+static int read_digit(char digit)
+{
+    return digit <= '9' ? digit - '0' : digit - 'a' + 10;
+}
+
 static void read_hex(const char *hex, struct buf *ret)
 {
     buf_init(ret, SNAPSHOT_BYTES_MAX);
-    for (; hex[0] && hex[1]; hex += 2) {
-        const char pair[] = { hex[0], hex[1], '\0' };
-        buf_put_u8(ret, (uint8_t)strtoul(pair, NULL, 16));
-    }
+    for (; hex[0] && hex[1]; hex += 2)
+        buf_put_u8(ret, (uint8_t)(read_digit(hex[0]) << 4 | read_digit(hex[1])));
 }
 
 static bool read_state(uint32_t format, const struct buf *bytes, struct cluster *ret_cluster)
@@ -41,6 +47,26 @@ static bool read_state(uint32_t format, const struct buf *bytes, struct cluster 
     if (format == 0)
         return format0_cluster_decode(bytes->bytes, bytes->length, ret_cluster);
     return cluster_decode(bytes->bytes, bytes->length, ret_cluster, NULL) == 0 && ret_cluster->origin == ORIGIN_LATER;
+}
+
+/*
+ * Whether the state has more than its own format stores. After the next FORMAT, a member that has read a snapshot would
+ * then differ from one that has not.
+ */
+static bool has_unstored(struct cluster *cluster, const struct buf *stored)
+{
+    static struct cluster restored;
+    AUTO(buf) kept;
+    AUTO(buf) read;
+
+    buf_init(&kept, SNAPSHOT_BYTES_MAX);
+    buf_init(&read, SNAPSHOT_BYTES_MAX);
+    if (cluster_decode(stored->bytes, stored->length, &restored, NULL) < 0)
+        return true;
+    cluster->format = restored.format = FORMAT_NEWEST;
+    cluster_encode(cluster, &kept);
+    cluster_encode(&restored, &read);
+    return kept.length != read.length || memcmp(kept.bytes, read.bytes, kept.length) != 0;
 }
 
 /* What differs from the recorded step; NULL: nothing. */
@@ -68,21 +94,21 @@ static const char *repeat_step(uint32_t format, char *const fields[FIELD_COUNT],
     if (cluster.cluster_id == 0)
         cluster.format = format > 1 ? format : 1;
     cluster_encode(&cluster, &state);
-    return step_hash(state.bytes, state.length) == strtoull(fields[FIELD_HASH], NULL, 16) ? NULL : "another state";
+    if (step_hash(state.bytes, state.length) != strtoull(fields[FIELD_HASH], NULL, 16))
+        return "another state";
+    /* In format 1, KEY and PERMIT take effect in memory alone. No daemon proposes them there. */
+    const bool premature = command_since(applied.command.kind) > cluster.format;
+    return !premature && has_unstored(&cluster, &state) ? "the state has more than its format stores" : NULL;
 }
 
-/* Returns how many kinds of commands have taken effect. */
-static uint32_t repeat_steps(uint32_t format)
+static void repeat_file(const char *directory, uint32_t format, const char *name, bool applied_kinds[UINT8_MAX + 1])
 {
-    const char *directory = format <= RECORDED_ANEW ? getenv("RAFTMGR_STEPS") : NULL;
-    bool applied_kinds[UINT8_MAX + 1] = { false };
-    uint32_t different = 0, kinds = 0;
+    uint32_t different = 0;
     char path[PATH_SIZE];
     char *line = NULL;
     size_t size = 0;
 
-    (void)snprintf(path, sizeof path, "%s/%" PRIu32 "/steps.txt", directory ? directory : "tests/golden/format",
-                   format);
+    (void)snprintf(path, sizeof path, "%s/%" PRIu32 "/%s", directory, format, name);
     FILE *file = fopen(path, "re");
     CU_ASSERT_PTR_NOT_NULL(file);
     for (uint32_t number = 1; file && getline(&line, &size, file) > 0; number++) {
@@ -98,8 +124,19 @@ static uint32_t repeat_steps(uint32_t format)
     if (file)
         (void)fclose(file);
     CU_ASSERT_EQUAL(different, 0);
+}
+
+/* Returns how many kinds of commands have taken effect in the recorded steps. */
+static uint32_t repeat_steps(uint32_t format)
+{
+    const char *directory = format <= RECORDED_ANEW ? getenv("RAFTMGR_STEPS") : NULL;
+    bool applied_kinds[UINT8_MAX + 1] = { false };
+    uint32_t kinds = 0;
+
+    repeat_file(directory ? directory : GOLDEN, format, "steps.txt", applied_kinds);
     for (size_t i = 0; i < ARRAY_LEN(applied_kinds); i++)
         kinds += applied_kinds[i];
+    repeat_file(GOLDEN, format, "rules.txt", applied_kinds);
     return kinds;
 }
 

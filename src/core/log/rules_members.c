@@ -94,7 +94,7 @@ enum apply_result rules_found(struct cluster *cluster, const struct command *com
     };
     rules_record(cluster, command, found->node_id, RECORD_CLUSTER_CREATED, "cluster %s by node \"%s\" (ID: %d)",
                  rules_wording(cluster, "founded", "created"), found->name, found->node_id);
-    if (cluster->format >= 6 && found->link.tag[0])
+    if (found->link.tag[0])
         return rules_found_following(cluster, command, reason);
     rules_record(cluster, command, found->node_id, RECORD_PRIMARY_REGISTER, "%s", "");
     return APPLY_OK;
