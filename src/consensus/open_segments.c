@@ -10,6 +10,7 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "consensus/open_segments.h"
 #include "consensus/private.h"
 
 #define WORD 8

@@ -8,6 +8,7 @@
 
 #include "base/file.h"
 #include "consensus/envelope.h"
+#include "consensus/open_segments.h"
 #include "consensus/private.h"
 #include "consensus/wire.h"
 

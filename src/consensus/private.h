@@ -192,9 +192,6 @@ int store_lock(const char *directory, int *ret_fd, struct err *err);
 int store_check(const char *directory, struct err *err);
 /* ERR_CORRUPT: libraft would cut off more of an open segment than an interrupted write. */
 int open_segments_check(const char *directory, struct err *err);
-/* Calls `each` for the entries of an open or closed segment, up to its first bad batch. */
-[[nodiscard]] int segment_read_entries(const char *path, void (*each)(void *ctx, unsigned type, struct cursor entry),
-                                       void *ctx, struct err *err);
 /* Turns an error of libraft during loading into a text that says what to do. */
 int store_failure(const char *directory, int status, const char *detail, struct err *err);
 

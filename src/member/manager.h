@@ -176,10 +176,8 @@ void manager_farewell(struct manager *manager, int64_t now_us);
  */
 const struct cluster *manager_known_cluster(const struct manager *manager);
 
-/*
- * The newest report of this member, and its age; NULL: none was received. This node's own report is as new as the last
- * turn. core/assess/assess.h says whether a report is current.
- */
+/* The newest report of this member, and its age; NULL: none was received. This node's own report is as new as the last
+ * turn. core/assess/assess.h says whether a report is current. */
 const struct report *manager_report_of(const struct manager *manager, const struct member *member, int64_t now_us,
                                        int64_t *ret_age_us);
 /* The same, if it is recent. Without a majority, no HELLO of a restarted daemon is committed: its report is recent, and
@@ -192,10 +190,8 @@ bool manager_serves_writes(const struct manager *manager, int64_t now_us);
 /* What the Raft leader would decide. That depends on state and reports alone, so each member can compute it. */
 void manager_plan_as_leader(const struct manager *manager, int64_t now_us, struct leader_plan *ret_plan);
 
-/*
- * In place of a turn, while the daemon waits for its disk: renews the lease and reports, as the last turn has decided.
- * It may be called from within a port. It uses only the ports send, guard and event. False: the wait is too long.
- */
+/* In place of a turn, while the daemon waits for its disk: renews the lease and reports, as the last turn has decided.
+ * It may be called from within a port. It uses only the ports send, guard and event. False: the wait is too long. */
 bool manager_keep_up(struct manager *manager, int64_t now_us);
 /* Decides and acts. Returns when it wants to be called again at the latest (CLOCK_BOOTTIME, microseconds). */
 int64_t manager_turn(struct manager *manager, int64_t now_us);

@@ -275,7 +275,7 @@ def upgrade_1_through_releases(stage, note):
     for release, number in ((FORMATS[2], 2), (FORMATS[4], 4), (RELEASE_9, 7)):
         cluster.switch_over()
         roll(release, number)
-    failed(check_upgrade(cluster.primary()), "compatibility = 0.3.0")
+    failed(check_upgrade(cluster.primary()), "compatibility = 0.4.0")
     cluster.primary().rmctl("config", "set", "compatibility", "0.6")
     joined = [join_witness(cluster, TODAY)]
     roll(TODAY, NEWEST)

@@ -1,5 +1,6 @@
 """Clusters of 0.8.0 and 0.9.0 are upgraded host by host under load, and go back."""
 
+import named_problems
 from checks import hold, wait_says
 from helpers.releases import (OLD_PROGRAMS, begin_backup, check_no_gap, check_restore, check_same_servers, check_upgrade, found,
                               found_in_format, join_witness, load_new_module, replace_and_settle, there_and_back, wait_format)
@@ -88,6 +89,7 @@ def upgrade_9_way_back(stage, note, release=RELEASE_9):
     old_settings = agreed_facts(cluster.primary())["settings"]
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
+    named_problems.follow(cluster.primary(), "module_outdated", cluster.primary())
     load_new_module(cluster)
     cluster.fill_log()
     cluster.live_through_history()
