@@ -157,6 +157,12 @@ def clone_is_encrypted(trial):
         cluster.nodes.append(third)
         wait_streams(primary, third, BOUND)
     wait_streams(primary, standby, BOUND)
+    senders = primary.sql("SELECT pid FROM pg_stat_replication ORDER BY 1")
+    primary.stop_daemon()
+    primary.start_daemon()
+    cluster.wait_settled()
+    stays("the same streams after a restart of raftmgrd",
+          lambda: primary.sql("SELECT pid FROM pg_stat_replication ORDER BY 1") == senders, 3)
     keys = {read_file(node.value("SHOW ssl_key_file")) for node in cluster.data_nodes}
     hold("each host has a key of its own", len(keys) == 3)
     hold("raftmgr's own sessions have TLS", wait_for("a session with TLS", lambda: standby.value(
