@@ -12,7 +12,9 @@ PREFIX ?= /usr/local
 ifeq ($(origin CC),default)
 CC := gcc
 endif
-CLANG ?= clang
+CLANG ?= clang-22
+# Each version formats in another way.
+CLANG_FORMAT := clang-format-22
 BUILD ?= build
 # The live tests find the programs by it.
 export BUILD
@@ -39,8 +41,8 @@ HTTP ?= yes
 PKGS := libuv jansson openssl liblz4 libpq $(if $(filter no,$(HTTP)),,libmicrohttpd)
 # The compiler is asked when first needed, because `make deps` may install it before.
 CSTD = $(call once,CSTD,$(shell tools/standard.sh $(CC)) -D_GNU_SOURCE)
-# $(call for_older_tools,FLAGS) adapts CSTD to the tools that are older than CC: clang-tidy, clangd and Debian's cross-compiler.
-for_older_tools = $(filter-out -fzero-init-padding-bits=%,$(subst -std=gnu23,-std=gnu2x,$(1)))
+# $(call for_clang,FLAGS) leaves out the option of CSTD that only GCC has.
+for_clang = $(filter-out -fzero-init-padding-bits=%,$(1))
 WARN := -Wall -Wextra -Wpedantic -Wconversion -Wshadow -Wvla -Wmissing-prototypes -Wstrict-prototypes
 # Warnings are errors in the checks alone: a compiler that is newer than this code may warn of more.
 WERROR ?=
@@ -315,10 +317,10 @@ $(BUILD)/lint/%.h.alone: %.h | need-deps $(COMMANDS)
 	@touch $@
 
 format: ## format C files in place (F=file for one)
-	@tools/format.sh -i $(if $(F),$(F),$(C_FILES) $(HEADERS))
+	@$(CLANG_FORMAT) -i $(if $(F),$(F),$(C_FILES) $(HEADERS))
 
 format-check: ## every C file is as .clang-format wants it
-	@tools/format.sh --dry-run -Werror $(C_FILES) $(HEADERS)
+	@$(CLANG_FORMAT) --dry-run -Werror $(C_FILES) $(HEADERS)
 
 man-check: ## mandoc finds nothing wrong with the manual pages
 	@mandoc -T lint -W warning $(MAN_PAGES)

@@ -24,7 +24,7 @@ deps-arm64: deps
 arm64: deps-arm64 ## cross-compile the programs, the unit tests and the simulator for arm64 into build/arm64
 	+@$(ARM64_MAKE) all unit-bin T=
 	+@$(ARM64_MAKE) recorders T=
-	$(Q)$(ARM64_CC) $(call for_older_tools,$(CSTD)) $(WARN) -Werror -O1 -fPIC -shared -o $(ARM64)/bin/aio.so tests/arm64/aio.c
+	$(Q)$(ARM64_CC) $$(tools/standard.sh $(ARM64_CC)) -D_GNU_SOURCE $(WARN) -Werror -O1 -fPIC -shared -o $(ARM64)/bin/aio.so tests/arm64/aio.c
 
 test-arm64: arm64 ## run them under qemu-user, with a live failover, and compare the stored bytes; T=unit, seeds, bytes or failover
 	+@$(MAKE) $(PARALLEL) all helpers T=

@@ -26,7 +26,7 @@ BUILD_PACKAGES="gcc libc6-dev make pkg-config libuv1-dev libjansson-dev libssl-d
 LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs xfsprogs"
-CHECK_PACKAGES="clang clang-format clang-tidy mandoc pylint mypy shellcheck clojure git"
+CHECK_PACKAGES="clang-22 clang-format-22 clang-tidy-22 libclang-rt-22-dev mandoc pylint mypy shellcheck clojure git"
 ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs unionfs-fuse btrfs-progs gdb strace python3-etcd"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
@@ -179,10 +179,6 @@ case ${1-} in "" | test | strict) install_stopped pgbouncer ;; esac
 if [ "${1:-strict}" = strict ]; then
     client=$(client_package)
     [ -z "$client" ] || install "$client"
-fi
-# Where clang comes with libFuzzer, as on Ubuntu 22.04, this package may not exist.
-if [ "${1-}" = strict ] && [ -z "$(find "$(clang -print-resource-dir)/" -name 'libclang_rt.fuzzer*')" ]; then
-    install libclang-rt-dev
 fi
 "$HERE/tools/libraft.sh"
 say "everything is there"

@@ -7,6 +7,6 @@ GENERATED := $(COMMANDS) $(addprefix $(BUILD)/gen/,control/requests.inc http/pag
 compile_commands.json: override OPT :=
 compile_commands.json: override SAFETY :=
 compile_commands.json: $(GENERATED) FORCE | need-deps ## write the compilation database for clangd, and the generated headers
-	@tools/compile-commands.sh "$(call fence_part,3,$(firstword $(FENCE_SERVERS)))" $(UNIT_DIR) $(call for_older_tools,$(CFLAGS_ALL)) >$@.new
+	@tools/compile-commands.sh "$(call fence_part,3,$(firstword $(FENCE_SERVERS)))" $(UNIT_DIR) $(call for_clang,$(CFLAGS_ALL)) >$@.new
 	@mv $@.new $@
 	@echo "$@: $$(grep -c '"file"' $@) files"

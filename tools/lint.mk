@@ -23,7 +23,7 @@ NEW_C := $(filter-out $(FENCE_UNCHECKED),$(call new_files,c))
 NEW_PYTHON := $(call new_files,python)
 NEW_SHELL := $(call new_files,shell)
 # Each version of clang-tidy has other checks under the same patterns.
-CLANG_TIDY := $(shell command -v clang-tidy-14)
+CLANG_TIDY := $(shell command -v clang-tidy-22)
 PYLINT := $(shell command -v pylint)
 MYPY := $(shell command -v mypy)
 SHELLCHECK := $(shell command -v shellcheck)
@@ -32,11 +32,10 @@ endif
 NEW_TYPED := $(filter-out tests/%,$(NEW_PYTHON))
 
 # TIDY_BATCH=25 gives clang-tidy so many files at once. That saves a third of its time, but each run checks them all again.
-# Some files still get their own run: those that need the server's headers or a generated file, and those with a va_list,
-# because clang 14's checks of va_list recognize its functions only in the first file of a process.
+# Some files still get their own run: those that need the server's headers or a generated file.
 TIDY_BATCH ?=
 TIDY_TOGETHER := $(if $(and $(TIDY_BATCH),$(NEW_C)),$(filter-out src/fence/% tests/module/%,\
-	$(shell grep -LE 'va_(list|start|copy)|\.inc"' $(NEW_C))))
+	$(shell grep -L '\.inc"' $(NEW_C))))
 TIDY_RUNS := $(filter-out $(TIDY_TOGETHER),$(NEW_C)) $(if $(TIDY_TOGETHER),batches)
 
 # pylint reads all imported modules anew in each run, so it takes a directory at once, with the packages in it.
@@ -50,7 +49,7 @@ define linter
 $(1): $(if $(2),$(patsubst %,$(BUILD)/lint/%.$(5),$(or $(6),$(4))))
 	@echo "$(1): $(if $(2),$(3) finds nothing in $(words $(4)) new files,skipped, $(3) is missing)"
 endef
-$(eval $(call linter,lint-c,$(CLANG_TIDY),clang-tidy-14,$(NEW_C),tidy,$(TIDY_RUNS)))
+$(eval $(call linter,lint-c,$(CLANG_TIDY),clang-tidy-22,$(NEW_C),tidy,$(TIDY_RUNS)))
 $(eval $(call linter,lint-python,$(PYLINT),pylint,$(NEW_PYTHON),pylint,$(PYLINT_RUNS)))
 $(eval $(call linter,lint-types,$(MYPY),mypy,$(NEW_TYPED),mypy))
 $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck))
@@ -59,7 +58,7 @@ $(eval $(call linter,lint-shell,$(SHELLCHECK),shellcheck,$(NEW_SHELL),shellcheck
 # How far the analyzer follows the paths through a function. Its own default, 225000, takes six times as long.
 TIDY_NODES ?= 10000
 # Optimization would add the inline functions of the C library to each file, and a third to the time.
-TIDY_FLAGS = -x c $(call for_older_tools,$(CFLAGS_ALL)) -O0 -U_FORTIFY_SOURCE -Itests
+TIDY_FLAGS = -x c $(call for_clang,$(CFLAGS_ALL)) -O0 -U_FORTIFY_SOURCE -Itests
 TIDY = $(CLANG_TIDY) --quiet --header-filter='^$$'
 TIDY_LIMIT = -Xclang -analyzer-config -Xclang max-nodes=$(TIDY_NODES)
 $(BUILD)/lint/%.tidy: % .clang-tidy | need-deps $(COMMANDS)
@@ -73,7 +72,7 @@ $(BUILD)/lint/batches.tidy: FORCE | need-deps $(COMMANDS)
 	$(call says,TIDY)
 	@printf '%s\n' $(TIDY_FLAGS) $(TIDY_LIMIT) >$@.flags
 	$(Q)echo $(TIDY_TOGETHER) | xargs -n $(TIDY_BATCH) -P $(JOBS) sh -c '"$$@" -- $$(cat $@.flags)' sh \
-		$(TIDY) --checks='-clang-analyzer-valist.*' >$@ 2>&1 || { grep -v ' generated\.$$' $@ >&2; exit 1; }
+		$(TIDY) >$@ 2>&1 || { grep -v ' generated\.$$' $@ >&2; exit 1; }
 
 # What a Python file or a script takes in is not known here, so each depends on all that it could take in.
 PYTHON_MODULES = $(wildcard tests/live/*.py tests/live/helpers/*.py tools/*.py)

@@ -47,11 +47,12 @@ static pid_t disk_child_start(const struct disk_child *child)
 {
     const pid_t parent = getpid();
 
-    /* NOLINTBEGIN(*vfork, *Vfork): only this thread is suspended, and Linux permits calls in the child. */
+    /* NOLINTBEGIN(*vfork, *Vfork, *unsafe-functions, cert-msc24-c): only this thread is suspended, and Linux permits
+     * calls in the child. */
     pid_t pid = vfork();
     if (pid == 0)
         disk_child_live(child, parent);
-    /* NOLINTEND(*vfork, *Vfork) */
+    /* NOLINTEND(*vfork, *Vfork, *unsafe-functions, cert-msc24-c) */
     return pid;
 }
 

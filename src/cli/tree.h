@@ -4,10 +4,7 @@
 
 #include "cli/command.h"
 
-#define END                                                                                                            \
-    {                                                                                                                  \
-        .name = NULL                                                                                                   \
-    }
+#define END { .name = NULL }
 
 #define TEXTS(...) ((const struct option_text[]){ __VA_ARGS__, { .text = NULL } })
 

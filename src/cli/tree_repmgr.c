@@ -122,22 +122,22 @@ const struct command standby_commands[] = {
 
 /* Both `service` and `daemon` have these in repmgr. */
 #define SERVICE_STATUS                                                                                                 \
-    {                                                                                                                  \
-        .name = "status", .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT, OPTION_DETAIL),                   \
-        .brief = "show the daemon of each node, as repmgr does",                                                       \
-        .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.", .only_reads = true,  \
-        .run = run_service_status                                                                                      \
-    }
+    { .name = "status",                                                                                                \
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_CSV, OPTION_COMPACT, OPTION_DETAIL),                                       \
+      .brief = "show the daemon of each node, as repmgr does",                                                         \
+      .more = "The exit status is 0 even if a node has a problem. \"rmctl status\" says more.",                        \
+      .only_reads = true,                                                                                              \
+      .run = run_service_status }
 #define SERVICE_PAUSE                                                                                                  \
-    {                                                                                                                  \
-        .name = "pause", .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                               \
-        .brief = "pause automatic failover for maintenance: \"rmctl pause\"", .run = run_pause                         \
-    }
+    { .name = "pause",                                                                                                 \
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                                                  \
+      .brief = "pause automatic failover for maintenance: \"rmctl pause\"",                                            \
+      .run = run_pause }
 #define SERVICE_UNPAUSE                                                                                                \
-    {                                                                                                                  \
-        .name = "unpause", .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                             \
-        .brief = "end the pause: \"rmctl unpause\"", .run = run_unpause                                                \
-    }
+    { .name = "unpause",                                                                                               \
+      .takes = OPTIONS(TAKES_CONFIG, OPTION_DRY_RUN),                                                                  \
+      .brief = "end the pause: \"rmctl unpause\"",                                                                     \
+      .run = run_unpause }
 
 const struct command service_commands[] = {
     SERVICE_STATUS,

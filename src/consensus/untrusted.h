@@ -21,7 +21,7 @@ struct untrusted {
     struct kept_entry {    /* libraft shows nobody its log */
         raft_index index;
         struct raft_entry entry;
-    } * kept; /* COPIES_KEPT, by index; NULL: this member has never got an entry with a copy */
+    } *kept; /* COPIES_KEPT, by index; NULL: this member has never got an entry with a copy */
 };
 
 /* -- untrusted.c -- */

@@ -16,9 +16,8 @@
 
 int handover_begin(struct handover *ret, const char *secret_file, enum handover_purpose purpose, struct err *err)
 {
-    static const char *const purposes[] = {
-        [HANDOVER_INVITATION] = "raftmgr container invitation", [HANDOVER_CREATION] = "raftmgr container creation"
-    };
+    static const char *const purposes[] = { [HANDOVER_INVITATION] = "raftmgr container invitation",
+                                            [HANDOVER_CREATION] = "raftmgr container creation" };
     char secret[SECRET_TEXT_MAX];
 
     *ret = (struct handover){ 0 };

@@ -54,7 +54,7 @@ static void survey_ends_take_tls(const struct pg_config *config, const struct en
         survey_ends_client_file(config, i, client[i]);
     }
     for (int side = 0; side < 2; side++) {
-        char(*own)[CONNINFO_SIZE] = side == 0 ? server : client;
+        char (*own)[CONNINFO_SIZE] = side == 0 ? server : client;
         struct end *three = list + (side == 0 ? END_SERVER_CERTIFICATE : END_CLIENT_CERTIFICATE);
         const char *other = side == 0 ? client[FILE_CERTIFICATE] : server[FILE_CERTIFICATE];
         survey_ends_note(three + FILE_CERTIFICATE, own[FILE_CERTIFICATE], pem_end_of_chain(own[FILE_CERTIFICATE]));

@@ -10,10 +10,9 @@
 
 static const char *part_state(const struct part *part)
 {
-    static const char *const works[] = {
-        [PART_ASKED] = "asked",   [PART_CHECKED] = "checked",    [PART_BUILT] = "built",
-        [PART_FAILED] = "failed", [PART_DISCARD] = "discarding", [PART_UNDO] = "discarding"
-    };
+    static const char *const works[] = { [PART_ASKED] = "asked",        [PART_CHECKED] = "checked",
+                                         [PART_BUILT] = "built",        [PART_FAILED] = "failed",
+                                         [PART_DISCARD] = "discarding", [PART_UNDO] = "discarding" };
     static const char *const data[] = { [DATA_UNSETTLED] = "settling",
                                         [DATA_TO_SWITCH] = "switching",
                                         [DATA_LATE] = "delayed",

@@ -36,9 +36,9 @@ static void copies_describe(const struct copy_row *row, char *text, size_t size)
 
 static void copies_add(json_t *list, const struct copy_row *row)
 {
-    static const char *const waits[] = {
-        [COPY_WAITS_CHECKPOINT] = "checkpoint", [COPY_WAITS_RECOVERY] = "recovery", [COPY_WAITS_SOURCE] = "source"
-    };
+    static const char *const waits[] = { [COPY_WAITS_CHECKPOINT] = "checkpoint",
+                                         [COPY_WAITS_RECOVERY] = "recovery",
+                                         [COPY_WAITS_SOURCE] = "source" };
     const struct copy_progress *progress = row->progress;
     json_t *part = json_object();
     char text[NOTE_SIZE];
@@ -105,9 +105,9 @@ json_t *copies_json(const struct overview *overview)
 
 json_t *copies_json_order(const struct member *member)
 {
-    static const char *const tasks[] = {
-        [REINIT_CLONE] = "reinit", [REINIT_DRY_RUN] = "dry run", [REINIT_CLEANUP] = "cleanup"
-    };
+    static const char *const tasks[] = { [REINIT_CLONE] = "reinit",
+                                         [REINIT_DRY_RUN] = "dry run",
+                                         [REINIT_CLEANUP] = "cleanup" };
     const struct reinit *order = &member->reinit;
     char named[NOTE_SIZE];
 

@@ -34,7 +34,7 @@ static struct journal {
     unsigned calls, count;
     struct path stopped_at;
     struct change changes[CHANGES_MAX];
-} * journal;
+} *journal;
 
 static struct path top;
 static dev_t device;

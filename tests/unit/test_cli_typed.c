@@ -89,7 +89,7 @@ static int paste(const char *before, const char *from, const char *to, const cha
         at += found ? strlen(from) : 1;
     }
     (void)fputs(after, in);
-    rewind(in);
+    CU_ASSERT_EQUAL(fseek(in, 0, SEEK_SET), 0);
     int failed = invitation_receive(in, &invitation, err);
     (void)fclose(in);
     if (!failed) {

@@ -12,14 +12,8 @@
 #include "container/tasks.h"
 #include "unit.h"
 
-#define NEW(id)                                                                                                        \
-    {                                                                                                                  \
-        GREETING_NEW, id                                                                                               \
-    }
-#define SILENT                                                                                                         \
-    {                                                                                                                  \
-        GREETING_NONE, 0                                                                                               \
-    }
+#define NEW(id) { GREETING_NEW, id }
+#define SILENT { GREETING_NONE, 0 }
 
 static void reads_greetings(void)
 {

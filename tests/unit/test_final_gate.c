@@ -254,7 +254,7 @@ static void begin_stopped(void)
 /* Plans in each state of the cluster, and returns how many of these plans stop, rewind or clone. */
 static uint32_t count_plans_that_give_up(void (*begin)(void), enum trigger trigger)
 {
-    static void (*const agreed[])(struct cluster * cluster) = { active, paused, switching, fenced, elected_a };
+    static void (*const agreed[])(struct cluster *cluster) = { active, paused, switching, fenced, elected_a };
     uint32_t count = 0;
 
     for (size_t i = 0; i < ARRAY_LEN(agreed); i++) {

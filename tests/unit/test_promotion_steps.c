@@ -4,8 +4,8 @@
 /* Each case changes one thing about a forced promotion, before the hold or under it. */
 #define UNHELD(...) (begin(false), __VA_ARGS__, next_step())
 #define HELD(...) (begin(true), __VA_ARGS__, next_step())
-#define MEMBER(node) cluster.members[(node)-A]
-#define BIT(node) (1U << ((node)-A))
+#define MEMBER(node) cluster.members[(node) - A]
+#define BIT(node) (1U << ((node) - A))
 
 static void seen_source(int32_t node, uint64_t end, int64_t contact_ms)
 {

@@ -8,7 +8,7 @@ static void expect_read_back(const char *word)
     char read[1024] = "";
 
     (void)snprintf(command, sizeof command, "set -- %s; printf '%%s %%s' $# \"$1\"", shell_word(word).text);
-    FILE *shell = popen(command, "r"); // NOLINT(cert-env33-c)
+    FILE *shell = popen(command, "r"); // NOLINT(cert-env33-c, bugprone-command-processor)
     CU_ASSERT_PTR_NOT_NULL_FATAL(shell);
     read[fread(read, 1, sizeof read - 1, shell)] = '\0';
     CU_ASSERT_EQUAL(pclose(shell), 0);

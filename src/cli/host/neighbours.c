@@ -36,10 +36,7 @@ static int neighbours_read(const char *name, struct err *err)
 }
 
 /* The settings that can collide. Of a connection string, only the address is passed on. */
-#define SHARED(field)                                                                                                  \
-    {                                                                                                                  \
-        other.field, sizeof other.field                                                                                \
-    }
+#define SHARED(field) { other.field, sizeof other.field }
 static const struct {
     char *text;
     size_t size;

@@ -22,9 +22,7 @@ struct field {
 };
 
 #define FIELD(type, name, member, kind)                                                                                \
-    {                                                                                                                  \
-        (name), offsetof(struct type, member), sizeof(((struct type *)NULL)->member), FIELD_##kind                     \
-    }
+    { (name), offsetof(struct type, member), sizeof(((struct type *)NULL)->member), FIELD_##kind }
 
 void fields_write(const struct field *fields, size_t count, const void *from, void (*put)(void *ctx, const char *word),
                   void *ctx);

@@ -5,10 +5,7 @@
 #include "base/text.h"
 #include "core/settings/settings.h"
 
-#define ROW(field)                                                                                                     \
-    {                                                                                                                  \
-#field, offsetof(struct common_settings, field), sizeof((struct common_settings *)0)->field                    \
-    }
+#define ROW(field) { #field, offsetof(struct common_settings, field), sizeof((struct common_settings *)0)->field }
 
 static const struct {
     const char *name;

@@ -14,7 +14,7 @@ bool password_store_is_open(const struct password_store *store)
 
 void password_store_remember(struct password_store *store, const char *password)
 {
-    char(*list)[PASSWORD_SIZE] = store->passwords.list;
+    char (*list)[PASSWORD_SIZE] = store->passwords.list;
 
     for (size_t i = PASSWORD_FORMER; i < PASSWORDS_MAX; i++)
         if (!password[0] || strcmp(list[i], password) == 0)

@@ -40,7 +40,7 @@ void hba_rules_render(const struct hba_owner *owner, const char *text, const str
                       struct buf *ret);
 
 /* The rule rejects clients, and raftmgr or a standby could be among them. */
-bool hba_rules_locks_out(const struct hba_owner *owner, const char *rule);
+bool hba_rules_locks_out(const struct hba_owner *owner, const char *text);
 /* The first text has a rule for raftmgr, or for replication, from other hosts. The second has none. */
 bool hba_rules_lose_access(const struct hba_owner *owner, const char *before, const char *after);
 
