@@ -15,7 +15,8 @@ from shell import now_us, stays, wait_for
 from trial import scenario, variant
 
 SILENCE_S = 5   # so long the Raft leader waits for a member that is not heard
-upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS, patient=EARLY_RELEASE)
+upgrade_scenario = scenario(long=True, durability=None, root=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS,
+                            patient=EARLY_RELEASE)
 
 
 def copies_made(cluster):
