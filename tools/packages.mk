@@ -23,9 +23,9 @@ IS_SNAPSHOT = $(and $(filter file,$(origin VERSION)),$(shell grep -x '.. Unrelea
 release: ## build a signed apt repository, the source and checksums in build/release, and make the tag (SIGNING_KEY=a key of gpg)
 	@tools/release.sh "$(SIGNING_KEY)" "$(VERSION)$(if $(IS_SNAPSHOT),+git$(shell date -u -d @$$(tools/source-date.sh) +%Y%m%d%H%M%S))" "$(RELEASE_DIR)" $(RELEASE_MAJORS)
 
-test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.4.0, on new hosts
-	+@$(MAKE) $(PARALLEL) $(RELEASES_DIR)/a03d0e2/built
-	tests/packages/repository $(RELEASES_DIR)/a03d0e2
+test-hosts-repository: $(BUILD)/bin/writer ## install from that repository, and upgrade from 0.9.0, on new hosts
+	+@$(MAKE) $(PARALLEL) $(RELEASES_DIR)/$(PREVIOUS_RELEASE)/built
+	tests/packages/repository $(RELEASES_DIR)/$(PREVIOUS_RELEASE)
 
 rpm: ## build an rpm in build/, for Rocky Linux 9 with PGDG (PG_MAJOR=17); installs what that needs
 	@tools/rpm.sh $(VERSION) $(RPM_RELEASE)

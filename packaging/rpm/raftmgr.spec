@@ -45,6 +45,10 @@ Requires:       gzip
 Requires:       sed
 Requires:       tar
 Requires:       util-linux
+Requires(pre):  coreutils
+Requires(pre):  grep
+Requires(pre):  sed
+Requires(pre):  util-linux
 Requires(post): systemd
 Requires(preun): coreutils
 Requires(preun): grep
@@ -70,6 +74,7 @@ tar -xzf %{SOURCE1} -C build/deps/src/tree --strip-components=1
 cp build/deps/src/tree/LICENSE LICENSE.raft
 %{?server_headers:ln -s %{server_headers} build/deps}
 %{?reused:cp -a %{reused}/gen %{reused}/obj %{reused}/bin build && ln -s %{reused}/deps/libraft build/deps}
+sed '1d; /^#DEBHELPER#$/d; s/%%/&&/g' packaging/debian/raftmgr.preinst >build/pre
 sed '1d; s/^#DEBHELPER#$/stop_units/; s/deb-systemd-invoke/systemctl/; s/%%/&&/g' packaging/debian/raftmgr.prerm >build/preun
 
 %build
@@ -96,6 +101,10 @@ sed -i 's,var-lib-postgresql.mount,var-lib-pgsql.mount,' %{buildroot}%{lib}/syst
 %check
 %{buildroot}%{_bindir}/rmctl --version | grep -F %{version}
 nm %{buildroot}%{_bindir}/raftmgrd | grep -i ' t hang_watch_run'
+
+%pre -f build/pre
+# The rest is the script of the Debian package: it refuses an upgrade for which a cluster is not ready.
+set -- upgrade
 
 %post
 systemd-sysusers raftmgr.conf || :
