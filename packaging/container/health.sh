@@ -4,7 +4,15 @@
 set -eu
 
 [ ! -e /run/raftmgr/closed.pg_hba.conf ] || { echo "the cluster is not created yet" && exit 1; }
-[ -e /run/raftmgr/haproxy.cfg ] || exec rmctl node check --role
+if [ ! -e /run/raftmgr/haproxy.cfg ]; then
+    # A witness has no server, so its role would pass for healthy, and a rolling upgrade would go on to the next node.
+    status=$(rmctl status --json 2>/dev/null) || true
+    unconverted='"agreed": [0-6],|"compatibility": "0\.[0-5]'
+    if [[ $status == *'"hello_applied": false'* && $status =~ $unconverted ]]; then
+        echo 'the cluster is not converted to this release: see "rmctl status"' && exit 1
+    fi
+    exec rmctl node check --role
+fi
 exec 3<>/dev/tcp/127.0.0.1/5002
 printf 'GET / HTTP/1.0\r\n\r\n' >&3
 read -r _ status _ <&3

@@ -4,6 +4,7 @@
 With HELM=no it only compares the chart's files with those that they repeat. The gate does that, since Debian has no Helm.
 """
 
+import json
 import os
 import re
 import shutil
@@ -45,6 +46,10 @@ REFUSED = (("createcluster=false", "createcluster"), ("createCluster=no", "boole
            (BALANCER.removeprefix("--set="), "no effect"), ("service.loadBalancerSourceRanges[0]=everybody", "SourceRanges"),
            ("postgresql.hba[0]=host all all reject", "hba"), ("postgresql.hba[0]=local all all peer map=x", "hba"),
            (r"podLabels.app\.kubernetes\.io/component=x", "podLabels cannot"), ("service.read.port=1", "port"))
+# The installed image, its wanted and its running pods, and whether an upgrade is refused.
+INSTALLED = (("raftmgr:0.7.0", 3, 3, True), ("registry:5000/raftmgr:0.6.0@sha256:ab", 3, 3, True), ("raftmgr:0.7.0", 0, 1, True),
+             ("raftmgr:0.7.0", 0, 0, False), ("raftmgr:0.8.0", 3, 3, False), ("raftmgr:0.10.0", 3, 3, False),
+             ("raftmgr:latest", 3, 3, False))
 
 
 def helm(command, options, wanted, succeeds=True, chart=CHART, unwanted=()):
@@ -55,6 +60,19 @@ def helm(command, options, wanted, succeeds=True, chart=CHART, unwanted=()):
     missing += [f"no {text}" for text in unwanted if text in done.stdout]
     if missing or (done.returncode == 0) != succeeds:
         sys.exit(f"{done.stdout}\nchart: helm {command} {options}: exit status {done.returncode}, missing {missing}")
+
+
+def check_installed_images():
+    """An upgrade is refused only while pods with an image before 0.8.0 run. The test takes the place of "lookup"."""
+    source = Path(CHART, "templates/database.yaml").read_text(encoding="utf-8")
+    for image, wanted, running, is_refused in INSTALLED:
+        containers = [{"name": "postgresql", "image": image}, {"name": "exporter", "image": "exporter:0.5.0"}]
+        found = {"spec": {"replicas": wanted, "template": {"spec": {"containers": containers}}}, "status": {"replicas": running}}
+        with tempfile.TemporaryDirectory() as directory:
+            chart = shutil.copytree(CHART, f"{directory}/raftmgr")
+            Path(chart, "templates/database.yaml").write_text(
+                re.sub(r'lookup "apps/v1" .* \$name', f"fromJson `{json.dumps(found)}`", source), encoding="utf-8")
+            helm("template", ["--is-upgrade"], ["0.9.0 first" if is_refused else "kind: StatefulSet"], not is_refused, chart)
 
 
 def find(pattern, path):
@@ -87,6 +105,7 @@ def main():
         helm("template", [option], ['RAFTMGR_CREATE_CLUSTER, value: "no"'], unwanted=[CREATES])
     for value, word in REFUSED:
         helm("template", [f"--set={value}"], [word], succeeds=False)
+    check_installed_images()
     # "helm upgrade --reuse-values" puts the values of the installed release in the place of values.yaml.
     with tempfile.TemporaryDirectory() as directory:
         reused = shutil.copytree(CHART, f"{directory}/raftmgr")

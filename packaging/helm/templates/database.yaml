@@ -1,6 +1,15 @@
 {{- $name := include "raftmgr.name" . }}
 {{- $labels := include "raftmgr.labels" (list . "database") }}
 {{- $tls := include "raftmgr.tlsSecret" . }}
+{{- /* The first new pod would wait for ever beside such an image. A tag that names no release is left to the readiness probe. */}}
+{{- $installed := lookup "apps/v1" "StatefulSet" .Release.Namespace $name }}
+{{- if or (dig "spec" "replicas" 0 $installed) (dig "status" "replicas" 0 $installed) }}
+{{- range $installed.spec.template.spec.containers }}
+{{- if and (eq .name "postgresql") (regexMatch `:0\.[1-7]\.[0-9]+(@.*)?$` .image) }}
+{{- fail (printf "this release cannot work beside the image %s. Upgrade to the chart and the image of 0.9.0 first, or stop the database with \"kubectl scale statefulset %s --replicas=0\" and repeat the upgrade" .image $name) }}
+{{- end }}
+{{- end }}
+{{- end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -57,8 +66,7 @@ spec:
             - {name: RAFTMGR_SECRET_FILE, value: /etc/raftmgr-secret/cluster-secret}
             - {name: RAFTMGR_CREATE_CLUSTER, value: "no"} # see creation.yaml
             - {name: RAFTMGR_SETTINGS, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: raftmgr.conf}}}
-            # The key is missing after a rollback to the chart of 0.6.0, and a container must still be able to restart.
-            - {name: RAFTMGR_HBA_RULES, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pg_hba.conf, optional: true}}}
+            - {name: RAFTMGR_HBA_RULES, valueFrom: {configMapKeyRef: {name: {{ $name }}, key: pg_hba.conf}}}
             - {name: RAFTMGR_NEXT_CONF_DIR, value: /etc/raftmgr-next}
             - {name: POSTGRESQL_USERNAME, value: {{ quote .Values.auth.username }}}
             - {name: POSTGRESQL_DATABASE, value: {{ quote .Values.auth.database }}}
