@@ -19,7 +19,8 @@ def seen(host, state, down):
     configured = member or state in ("invited", "invited with data")
     rows = [{"node_id": NODES[name]["id"], "node_name": name, "kind": KINDS[name], "role": role, "registered": True,
              "reachable": name not in down, "restart": None} for name, role in zip(NODES, ("standby", "primary", "witness"))]
-    status = {"state": "member", "serves": True, "changing": False, "system": "7", "survivable": True, "members": rows}
+    status = {"state": "member", "serves": True, "changing": False, "system": "7", "survivable": True, "members": rows,
+              "format": 8, "compatibility": "0.6", "releases": ["0.9.0"] * 4}
     server = {"name": "shop", "major": "15", "directory": "/data", "runs": True, "debian_starts": False, "standby": member,
               "content": "fresh" if state in ("empty", "invited") else "data", "system": "7" if member else "8",
               "of_cluster": member or state == "old disk"}
@@ -29,14 +30,16 @@ def seen(host, state, down):
             "active": state == "member", "status": status if state == "member" else {}, "server": {} if host == "w" else server}
 
 
-def plan(*states, older=False, **more):
+def plan(*states, older=False, status=None, **more):
     clusters = {"shop": {"postgresql": 15, "nodes": NODES, **more}}
     hosts = dict(zip(NODES, states))
     down = [host for host, state in hosts.items() if state != "member"]
     look = {"layout": PLAN["request"](clusters, "a", "", False)["layout"],
             "packages": {"raftmgr": {"present": True, "older": older, "unfinished": False, "wanted": "newest"}}}
-    return PLAN["plan"](clusters, {host: json.dumps({**look, "nodes": {"shop": seen(host, state, down)}})
-                                   for host, state in hosts.items() if state != "unseen"})
+    nodes = {host: seen(host, state, down) for host, state in hosts.items() if state != "unseen"}
+    for node in nodes.values():
+        node["status"] |= status or {}
+    return PLAN["plan"](clusters, {host: json.dumps({**look, "nodes": {"shop": node}}) for host, node in nodes.items()})
 
 
 def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, archive=(None, "none"), **more):
@@ -103,6 +106,16 @@ class Plan(unittest.TestCase):
         made = plan("unseen", "member", "member", older=True)
         self.assertTrue(made["refused"] and not made["update"])
 
+    def test_updates_no_host_of_a_cluster_that_cannot_roll(self):
+        for status, step in (({"releases": ["0.9.0", "0.7.0"]}, "0.9.0 first"), ({"format": None}, "0.9.0 first"),
+                             ({"format": 6}, "format_max none"), ({"compatibility": "0.4"}, "compatibility 0.6")):
+            made = plan("member", "member", "member", older=True, status=status)
+            self.assertFalse(made["update"] or made["install"])
+            self.assertIn(step, made["refused"][0])
+            self.assertFalse(plan("member", "member", "member", status=status)["refused"])
+        made = plan("member", "member", "member", older=True, status={"format": 7, "releases": ["0.8.0", None, "0.10.0"]})
+        self.assertEqual((len(made["update"]), made["refused"]), (3, []))
+
     def test_removes_a_lost_node_but_none_that_is_only_left_out(self):
         made = plan("unseen", "member", "member", nodes={**NODES, "a": {"id": 1, "state": "absent"}})
         self.assertEqual(made["remove"]["b"][0]["name"], "a")
@@ -124,7 +137,9 @@ class Plan(unittest.TestCase):
         self.assertEqual(list(plan("stopped", "member", "member")["report"]), ["b"])
         self.assertEqual(list(plan("unseen", "unseen", "member")["report"]), ["w"])
         rows = [{"node_name": "a", "problems": ["needs a restart", "rewind: {{ x }}"]}]
-        result = {"item": {"cluster": "shop"}, "stdout": json.dumps({"writable": True, "problems": [], "members": rows})}
+        status = {"writable": True, "problems": [], "members": rows,
+                  "named_problems": [{"name": "restart_pending", "text": "needs a restart"}]}
+        result = {"item": {"cluster": "shop"}, "stdout": json.dumps(status)}
         self.assertEqual(PLAN["problems"](result, False), ["shop: a: rewind: (( x }}"])
         self.assertEqual(len(PLAN["problems"](result, True)), 2)
 

@@ -556,6 +556,16 @@ def apt_arguments(packages: Json) -> list[Json]:
     return listed + files
 
 
+def find_upgrade_step(status: Json) -> str:
+    """What must happen before raftmgr can be upgraded one host at a time in this cluster, if anything."""
+    if status["format"] is None or any(re.match(r"0\.[0-7]\.", release or "") for release in status["releases"]):
+        return "has a release before 0.8.0: update it with the role and the package of 0.9.0 first, or by hand in a pause"
+    if status["format"] < 7 or status["compatibility"] != "0.6":
+        return ("keeps the behavior of an earlier release: check your scripts, run rmctl config set format_max none "
+                "and rmctl config set compatibility 0.6")
+    return ""
+
+
 def plan_host(host: str, packages: Json, clusters: list[Cluster], result: Json) -> None:
     """Packages belong to the host, so an update waits for all of its clusters."""
     own = [(cluster, node) for cluster in clusters for node in cluster.present() if node["host"] == host]
@@ -574,6 +584,11 @@ def plan_host(host: str, packages: Json, clusters: list[Cluster], result: Json) 
     weak = [node["cluster"] for cluster, node in members if not cluster.is_complete()]
     if weak:
         result["refused"].append(f"{host}: cannot {text} while {', '.join(weak)} is not complete")
+        return
+    steps = [f"{host}: cannot {text}, because {node['cluster']} {step}" for cluster, node in members
+             if "raftmgr" in older and (step := find_upgrade_step(cluster.status))]
+    if steps:
+        result["refused"] += steps
         return
     result["todo"].append(f"{host}: {text}")
     result["update"].append({
@@ -639,10 +654,9 @@ def can_hand_over(text: str) -> bool:
 
 
 def is_restart(status: Json, text: str) -> bool:
-    """This problem only asks for a restart. Releases up to 0.5.0 give their problems no names."""
-    if "named_problems" not in status:
-        return "needs a restart" in text
-    return any(row["text"] == text and row["name"] in ("restart_pending", "library_broken") for row in status["named_problems"])
+    """This problem only asks for a restart."""
+    return any(row["text"] == text and row["name"] in ("restart_pending", "library_broken")
+               for row in status.get("named_problems", []))
 
 
 def problems(result: Json, restarts: bool) -> list[str]:
