@@ -7,8 +7,7 @@ set -eu
 if [ ! -e /run/raftmgr/haproxy.cfg ]; then
     # A witness has no server, so its role would pass for healthy, and a rolling upgrade would go on to the next node.
     status=$(rmctl status --json 2>/dev/null) || true
-    unconverted='"agreed": [0-6],|"compatibility": "0\.[0-5]'
-    if [[ $status == *'"hello_applied": false'* && $status =~ $unconverted ]]; then
+    if [[ $status == *'"hello_applied": false'* && $status == *'"name": "members_too_old"'* ]]; then
         echo 'the cluster is not converted to this release: see "rmctl status"' && exit 1
     fi
     exec rmctl node check --role
