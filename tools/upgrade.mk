@@ -8,7 +8,8 @@ RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd 3f71
 PREVIOUS_RELEASE := e8f4c8af
 RELEASES_DIR := $(BUILD)/releases
 UPGRADE_TRIALS := $(patsubst %,upgrade-%-opens,0 1 2 3 4 5 6 7 8) upgrade-3-survivor upgrade-6-unprepared upgrade-9-unprepared \
-	upgrade-1-through-releases upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind upgrade-9-in-clone \
+	upgrade-1-unprepared upgrade-1-through-releases upgrade-0-in-rewind upgrade-0-in-clone upgrade-1-in-rewind \
+	upgrade-9-in-clone \
 	upgrade-8-rolling upgrade-8-mixed upgrade-8-way-back upgrade-9-rolling upgrade-9-rolling-in-7 upgrade-9-rolling-in-8 \
 	upgrade-9-mixed upgrade-9-scripts upgrade-9-way-back upgrade-9-slow-way-back upgrade-9-tls upgrade-9-tls-again \
 	$(patsubst %,upgrade-%-package,0 1 2 5 6 7 9) upgrade-6-package-by-9

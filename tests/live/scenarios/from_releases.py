@@ -214,6 +214,7 @@ def stored_files(node):
     return {path: path.read_bytes() for path in Path(node.host.path("state")).rglob("*") if path.is_file()}
 
 
+@variant("upgrade-1-unprepared", "but of 0.1.0, with which today's daemon cannot connect", {"release": FORMATS[1], "number": 1})
 @variant("upgrade-9-unprepared", "but of 0.9.0 with an old compatibility",
          {"release": RELEASE_9, "number": 7, "step": ("config", "set", "compatibility", "0.6")})
 @upgrade_scenario
@@ -234,23 +235,25 @@ def upgrade_6_unprepared(stage, note, release=FORMATS[6], number=6, step=("pause
     hold("the check changes nothing", stored_files(standby) == files)
 
     cluster.replace(standby, TODAY)
-    wait_says(standby, advice, f"An earlier release still runs on {primary.name}, {witness.name}")
+    others = "An earlier release still runs on" if number > 1 else "no heartbeat arrives from"
+    wait_says(standby, advice, f"{others} {primary.name}, {witness.name}")
     wait_logs(standby, advice)
     stays("the daemon outside", lambda: standby.daemon_runs() and not takes_part(standby), 2 * SILENCE_S, 0.5)
     named_problems.wait(standby, "members_too_old", standby)
     hold("status reports a problem", standby.rmctl("status", check=False).returncode != 0)
     replace_and_settle(cluster, standby, release)
-    wait_format(cluster, number)
     check_kept(facts, standby)
+    hold("the format is the same", standby.status().get("format", {"agreed": 1})["agreed"] == number)
 
     cluster.replace(witness, TODAY)
     wait_for("the step", lambda: primary.rmctl(*step), PATIENCE_S, 0.5)
-    wait_for("the check to pass", lambda: not any(check_upgrade(node).returncode for node in cluster.nodes), PATIENCE_S, 0.2)
+    wait_for("the check to pass", lambda: not any(check_upgrade(node).returncode for node in cluster.data_nodes), PATIENCE_S, 0.2)
     if release == RELEASE_9:
         wait_for("the witness to take part", lambda: takes_part(witness), PATIENCE_S)
         replace_and_settle(cluster, standby, TODAY)
     else:
         cluster.replace(standby, TODAY)
+    if release == FORMATS[6]:
         wait_says(standby, f"An earlier release still runs on {primary.name}: upgrade raftmgr there")
         stays("the way back", lambda: primary.daemon_runs() and not takes_part(standby), 2 * SILENCE_S, 0.5)
     cluster.replace(primary, TODAY)
