@@ -137,13 +137,8 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
     bool known = standing == STANDING_REMOVED || manager_snapshot(facts->manager).node->hello;
 
     ret_advice->command[0] = '\0';
-    if (facts->down || (facts->member && !known && facts->raft_problem[0]))
-        return facts->raft_problem;
-    if (standing == STANDING_UNFOUNDED && !facts->member && facts->join_problem[0])
-        return facts->join_problem;
-    if (standing == STANDING_UNFOUNDED)
-        return overview_wait_for_cluster(facts, ret_text, ret_advice);
-    if (!known && border_holds(status_cluster(facts))) {
+    /* This comes first, because the handshake with 0.1.0 fails like that with a wrong secret. */
+    if (!facts->down && !known && border_holds(status_cluster(facts))) {
         if (overview_wait_for_conversion(facts, ret_text))
             *ret_advice = overview_advise_takeover(facts);
         if (ret_advice->command[0])
@@ -151,6 +146,12 @@ const char *overview_waiting_for(const struct status_facts *facts, char ret_text
                          ". If they are permanently lost, run");
         return ret_text;
     }
+    if (facts->down || (facts->member && !known && facts->raft_problem[0]))
+        return facts->raft_problem;
+    if (standing == STANDING_UNFOUNDED && !facts->member && facts->join_problem[0])
+        return facts->join_problem;
+    if (standing == STANDING_UNFOUNDED)
+        return overview_wait_for_cluster(facts, ret_text, ret_advice);
     if (standing == STANDING_JOINING || standing == STANDING_REMOVED)
         return facts->join_problem[0]                         ? facts->join_problem
                : manager_snapshot(facts->manager).node->stays ? "its admission by the node that was promoted by force"

@@ -214,6 +214,7 @@ static void names_the_step(void)
 
     begin(1, COMPATIBILITY_0_5, PAUSE_ON);
     manager->lead.leaderless_since_us = WORLD_NOW_US - 60000000;
+    (void)text_copy(world.facts.raft_problem, sizeof world.facts.raft_problem, "connections to the others fail");
     expect_status("A majority must run this release, and no heartbeat arrives from node1, node2, node3");
 }
 
