@@ -64,6 +64,22 @@ static void only_removes_the_pin(void)
     close_leads(fd);
 }
 
+static void an_old_export_imports_without_its_choices(void)
+{
+    int fd = open_member();
+
+    say(fd, "{\"command\":\"config_import\",\"file\":\"f\",\"text\":\"format_max = 7\\ncompatibility = '0.3.0'\\n"
+            "voters_max = 7\\nend = 'of settings'\\n\",\"dry_run\":true}\n");
+    expect(fd, "");
+    say(fd,
+        "{\"command\":\"config_import\",\"file\":\"f\",\"text\":\"compatibility = 0.2\\nend = 'of settings'\\n\"}\n");
+    expect(fd, "CONFIG");
+    CU_ASSERT(shared_set(&served.manager.cluster.shared, FORMAT_MAX_PARAMETER, "7"));
+    say(fd, "{\"command\":\"config_import\",\"file\":\"f\",\"text\":\"format_max = 8\\nend = 'of settings'\\n\"}\n");
+    expect(fd, "CONFIG");
+    close_leads(fd);
+}
+
 static void sets_what_is_allowed(void)
 {
     int fd = open_member();
@@ -575,6 +591,7 @@ static void a_switchover_waits_for_a_new_leader(void)
 
 static const struct unit_test tests[] = {
     { "format_max can only be removed", only_removes_the_pin },
+    { "an import ignores the pin and the old compatibility of an export", an_old_export_imports_without_its_choices },
     { "pause and unpause propose once, and wait for the state", pauses_once },
     { "a dry run of pause changes nothing, and fails without a Raft leader", a_dry_pause_needs_a_leader },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },

@@ -10,7 +10,9 @@
 #include "control/common_values.h"
 #include "control/format_max.h"
 #include "control/parameter_room.h"
+#include "core/leader/upgrade.h"
 #include "core/log/apply.h"
+#include "core/log/compatibility.h"
 #include "core/operate/pending.h"
 #include "core/settings/manifest.h"
 #include "core/settings/safeguards.h"
@@ -53,7 +55,7 @@ static void config_write(const struct cluster *cluster, bool exports, struct buf
 
     buf_init(ret, MANIFEST_BYTES_MAX);
     manifest_of_cluster(cluster, &manifest);
-    if (exports) /* an import refuses an old value */
+    if (exports) /* an import ignores an old value */
         manifest.policy.compatibility = COMPATIBILITY_0_6;
     manifest_write(&manifest, ret);
     buf_put_u8(ret, 0);
@@ -126,6 +128,35 @@ static void import_tell_kept(void *request, const char *name)
                  name);
 }
 
+/*
+ * An export of an earlier release may name a choice that no longer exists, and it must still restore a cluster.
+ * Returns why such a line is ignored, or NULL for any other line.
+ */
+static const char *import_find_obsolete(const struct request *request, const struct ini_entry *entry)
+{
+    for (enum compatibility old = 0; old < COMPATIBILITY_0_6; old++)
+        if (strcmp(entry->name, "compatibility") == 0 && strcmp(entry->value, compatibility_name(old)) == 0)
+            return "the behavior of that release is gone. Check your scripts: see \"Scripts for earlier releases\" in "
+                   "the manual";
+    const bool pins = strcmp(entry->name, FORMAT_MAX_SETTING) == 0 && entry->value[0] >= '0' + (int)FORMAT_OLDEST &&
+                      entry->value[0] <= '0' + (int)FORMAT_NEWEST && !entry->value[1];
+    /* Where a pin is stored, a file without the line would remove it. */
+    return pins && upgrade_held_at(config_cluster(request)) == 0 ? "a format can no longer be pinned" : NULL;
+}
+
+static int import_take_line(void *context, const struct ini_entry *entry, struct err *err)
+{
+    struct request *request = context;
+    struct config_import *import = request->task;
+    const char *obsolete = import_find_obsolete(request, entry);
+
+    if (!obsolete)
+        return manifest_accept(&import->manifest, entry, err);
+    request_tell(request, "WARNING", "%s:%" PRIu32 ": %s = %s is ignored, because %s", entry->file, entry->line,
+                 entry->name, entry->value, obsolete);
+    return 0;
+}
+
 static void import_read(struct request *request)
 {
     struct config_import *import = request->task;
@@ -133,7 +164,7 @@ static void import_read(struct request *request)
     struct err err = { 0 };
 
     manifest_begin(&import->manifest);
-    int failed = ini_parse(import->text, strlen(import->text), import->file, manifest_accept, &import->manifest, &err);
+    int failed = ini_parse(import->text, strlen(import->text), import->file, import_take_line, request, &err);
     if (!failed)
         failed = manifest_finish(&import->manifest, import->file, &err);
     if (!failed) {
@@ -251,7 +282,7 @@ static int import_check_line(void *context, const struct ini_entry *entry, struc
     struct request *request = context;
     struct config_import *import = request->task;
 
-    if (entry->line <= import->checked_line)
+    if (entry->line <= import->checked_line || import_find_obsolete(request, entry))
         return 0;
     int failed = import_check_value(request, entry, err);
     if (failed == -(int)ERR_TIMEOUT)

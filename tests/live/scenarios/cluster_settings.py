@@ -126,7 +126,7 @@ def check_wrong_files(node, text):
                         ("hba = 'host app carl all trusty'", "trusty"), ("hba = 'host all all all reject'", "lock out"),
                         (f"hba = '{RULES[1]}'", "twice"), ("voters_max = 5", "twice"), ("node_id = 3", "raftmgr.conf"),
                         ("member = 'n1 priority high'", "number"), ("member = 'n1 upstream_node_id 1'", "another"),
-                        ("format_max = 7", "only be none"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
+                        ("format_max = 77", "only be none"), ("pgbouncer = 'hots=a'", "hots"), ("<html>", "name")):
         refused(node, ["config", "import", "-"], line, part, input=f"{body}{wrong}\n{END}")
     for wrong, part in (("", "no settings"), (body, "may have been cut"), (text[:-5], "quote"), (text + text, "behind")):
         refused(node, ["config", "import", "-"], "standard input:", part, input=wrong)

@@ -3,6 +3,7 @@
 import os
 import time
 
+from checks import expect, failed
 from helpers.hba import passfile
 from helpers.host_faults import set_parameter
 from helpers.releases import OLD_PROGRAMS, replace_and_settle, wait_format
@@ -119,6 +120,16 @@ def set_compatibility(cluster):
     return node.status()["compatibility"]
 
 
+def export_old_choices(node):
+    """The export of a pinned cluster that an early release has founded."""
+    node.rmctl("config", "set", "compatibility", "0.3.0")
+    node.rmctl("config", "set", "format_max", "7")
+    text = node.rmctl("config", "export").stdout
+    node.rmctl("config", "set", "format_max", "none")
+    node.rmctl("config", "set", "compatibility", "0.6")
+    return text
+
+
 SCRIPTS = (import_export, import_own_file, commit_locally, restore_to_host_time, switchover_events, commands_in_freeze,
            wildcard_after_password, drill_without_backup, set_compatibility)
 
@@ -131,13 +142,16 @@ def upgrade_9_scripts(stage, note):
     make_marks(cluster)
     before = {script.__name__: script(cluster) for script in SCRIPTS}
     note(str(before))
+    old_export = export_old_choices(cluster.primary())
     for node in cluster.nodes:
         replace_and_settle(cluster, node, TODAY)
     wait_format(cluster, NEWEST)
     after = {script.__name__: script(cluster) for script in SCRIPTS}
     if after != before:
         raise Failure(f"before the upgrade: {before}; after it: {after}")
-    for words in (("set", "compatibility", "0.4"), ("import", "-")):
-        done = cluster.primary().rmctl("config", *words, input="compatibility = 0.4\nend = 'of settings'\n", check=False)
-        if done.returncode == 0 or "adapt your scripts" not in done.stderr:
-            raise Failure(f"config {words[0]} has not refused an old value with the step: {done.stderr}")
+    node = cluster.primary()
+    failed(node.rmctl("config", "set", "compatibility", "0.4", check=False), "adapt your scripts")
+    expect(node.rmctl("config", "import", "-", input=old_export).stderr, "compatibility = 0.3.0 is ignored",
+           "Scripts for earlier releases", "format_max = 7 is ignored")
+    if node.status()["compatibility"] != "0.6" or node.status()["format"]["held_at"]:
+        raise Failure("the import has stored an old choice")
