@@ -284,8 +284,8 @@ static int control_check_revision(const char *socket_path, const char *name, jso
 
     if (revision_needed(name, arguments) == 0)
         return 0;
-    int failed = control_ask(socket_path, "status", json_pack("{s:i}", "timeout_ms", CONTROL_WAIT_MS), CONTROL_WAIT_MS,
-                             &status, ret_hint, err);
+    int failed =
+        control_ask(socket_path, "status", json_pack("{s:b}", "at_once", 1), CONTROL_WAIT_MS, &status, ret_hint, err);
     return failed ? failed : revision_check(result_number(status, "revision", 0), name, arguments, ret_hint, err);
 }
 

@@ -317,6 +317,7 @@ static int request_read(struct request *request, const json_t *line, struct err 
         return err_set(err, ERR_REFUSED, "this user may ask for the status only");
     request->timeout_ms = request->kind->timeout_ms;
     request->timed = json_is_integer(json_object_get(line, "timeout_ms"));
+    request->at_once = json_is_true(json_object_get(line, "at_once"));
     failed = arguments_read_number(line, "timeout_ms", TIMEOUT_MS_MIN, TIMEOUT_MS_MAX, &request->timeout_ms, err);
     if (failed || request->kind->task_size == 0)
         return failed;
@@ -405,7 +406,7 @@ static bool request_awaits_checks(const struct request *request)
         return false;
     if (!manager_is_watched(control->manager, request->now_us) && control->wake)
         control->wake(control->ctx);
-    return manager_watch(control->manager, request->now_us) && request->kind->shows_problems &&
+    return manager_watch(control->manager, request->now_us) && request->kind->shows_problems && !request->at_once &&
            !request_is_late(request);
 }
 

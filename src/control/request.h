@@ -45,6 +45,7 @@ struct request {
     int64_t begun_us;
     int64_t timeout_ms;
     bool timed;            /* the client has named that limit */
+    bool at_once;          /* the client does not need the members' comparisons to be up to date */
     json_t *before;        /* of settle_describe(), for its answer; NULL: it changes nothing */
     int64_t told_us;       /* when the last line was sent to the client */
     int64_t proposed_us;   /* when its command was last proposed; 0: never */

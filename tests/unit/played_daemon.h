@@ -75,7 +75,7 @@ static inline bool serve_answer(int listener, const char *answer)
         used += (size_t)got;
     }
     request[used] = '\0';
-    if (strstr(request, "\"command\":\"status\"") && strstr(request, "timeout_ms")) {
+    if (strstr(request, "\"command\":\"status\"") && strstr(request, "at_once")) {
         (void)dprintf(fd, "{\"ok\":true,\"result\":{\"revision\":%d}}\n", played_revision);
         (void)close(fd);
         return false;

@@ -80,6 +80,18 @@ static void an_old_export_imports_without_its_choices(void)
     close_leads(fd);
 }
 
+/* rmctl asks so for the revision, before each order. */
+static void a_status_at_once_awaits_no_comparisons(void)
+{
+    int fd = open_member();
+
+    served.manager.peers[0].report.checks_put_off = true;
+    CU_ASSERT(manager_watch(&served.manager, served_now_us));
+    say(fd, "{\"command\":\"status\",\"at_once\":true}\n");
+    expect(fd, "");
+    close_leads(fd);
+}
+
 static void sets_what_is_allowed(void)
 {
     int fd = open_member();
@@ -592,6 +604,7 @@ static void a_switchover_waits_for_a_new_leader(void)
 static const struct unit_test tests[] = {
     { "format_max can only be removed", only_removes_the_pin },
     { "an import ignores the pin and the old compatibility of an export", an_old_export_imports_without_its_choices },
+    { "a status that is wanted at once waits for no comparisons", a_status_at_once_awaits_no_comparisons },
     { "pause and unpause propose once, and wait for the state", pauses_once },
     { "a dry run of pause changes nothing, and fails without a Raft leader", a_dry_pause_needs_a_leader },
     { "settings are proposed when they are allowed and new", sets_what_is_allowed },
