@@ -12,7 +12,7 @@ UPGRADE_TRIALS := $(patsubst %,upgrade-%-opens,0 1 2 3 4 5 6 7 8) upgrade-3-surv
 	upgrade-9-in-clone \
 	upgrade-8-rolling upgrade-8-mixed upgrade-8-way-back upgrade-9-rolling upgrade-9-rolling-in-7 upgrade-9-rolling-in-8 \
 	upgrade-9-mixed upgrade-9-scripts upgrade-9-way-back upgrade-9-slow-way-back upgrade-9-tls upgrade-9-tls-again \
-	$(patsubst %,upgrade-%-package,0 1 2 5 6 7 9) upgrade-6-package-by-9
+	$(patsubst %,upgrade-%-package,0 1 2 5 6 7 9) upgrade-6-package-by-9 upgrade-6-standby-cluster
 
 $(RELEASES_DIR)/%/Makefile:
 	@git cat-file -e $*^{commit} || { echo "commit $* is missing: this needs a clone with the whole history" >&2; exit 1; }

@@ -126,6 +126,9 @@ static void holds_only_what_it_cannot_operate(void)
         CU_ASSERT_EQUAL(logged[0] != '\0', rows[i].holds);
         CU_ASSERT_EQUAL(problems_named(&manager->report.problems, PROBLEM_MEMBERS_TOO_OLD) != NULL, rows[i].holds);
     }
+    begin(6, COMPATIBILITY_0_6, PAUSE_OFF);
+    cluster->operation.kind = OPERATION_FOLLOW; /* a standby cluster refuses a pause */
+    CU_ASSERT(border_is_prepared(cluster) && border_holds(cluster));
     memset(cluster, 0, sizeof *cluster);
     CU_ASSERT(border_is_prepared(cluster) && !border_holds(cluster));
 }

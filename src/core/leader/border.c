@@ -16,6 +16,9 @@ bool border_can_roll(const struct cluster *cluster)
 
 bool border_is_prepared(const struct cluster *cluster)
 {
+    /* A standby cluster cannot be paused. It has no lease to lose either, and its servers follow without a daemon. */
+    if (border_has_old_format(cluster) && cluster_follows(cluster))
+        return true;
     return border_can_roll(cluster) || cluster->pause == PAUSE_ON;
 }
 

@@ -5,10 +5,11 @@ from pathlib import Path
 
 from checks import failed, hold, wait_says
 from helpers.host_faults import HTTP
-from helpers.releases import OLD_PROGRAMS, found_in_format
+from helpers.releases import OLD_PROGRAMS, check_same_servers, check_upgrade, found_in_format, wait_format
 from helpers.routes import HTTP_PORT
 from patience import EARLY_RELEASE
-from releases import FORMATS, NEWEST, PATIENCE_S, RELEASE_9, TODAY, agreed_facts, check_kept
+from regions import check_follows, plain_source, promotable, standby_cluster
+from releases import FORMATS, NEWEST, PATIENCE_S, RELEASE_9, TODAY, MixedCluster, agreed_facts, check_kept
 from shell import run, stays, wait_for, write_file
 from trial import scenario, variant
 
@@ -65,6 +66,33 @@ def upgrade_6_package(stage, note, number=6):
     primary.rmctl("pause")
     wait_passes(cluster.data_nodes, "must stay paused")
     note(cluster.check_rows())
+
+
+class OldRegion(MixedCluster):
+    """The hosts of a second region get the programs of 0.6.0 before they first need them."""
+
+    def make_secret(self):
+        for node in self.nodes:
+            self.install(node, FORMATS[6])
+        super().make_secret()
+
+
+@refusal_scenario
+def upgrade_6_standby_cluster(stage, _note):
+    """a standby cluster of 0.6.0 cannot be paused, so it is upgraded without that, and follows its source throughout"""
+    source = plain_source(stage, kind=OldRegion, release=FORMATS[6])
+    region = stage.cluster = standby_cluster(source)
+    failed(region.nodes[0].rmctl("pause", check=False), "standby cluster")
+    postmasters = region.postmasters()
+    for node in reversed(region.nodes):
+        wait_passes([node], "standby cluster")
+        hold(f"the daemon's check passes on {node.name}", check_upgrade(node).returncode == 0)
+        region.replace(node, TODAY)
+        check_follows(region, source.nodes[0])
+    wait_format(region, NEWEST)
+    wait_for("nodes that can be promoted", lambda: promotable(region.nodes[0]) == {"n1", "n2"}, PATIENCE_S, 0.2)
+    check_follows(region, source.nodes[0])
+    check_same_servers(region, postmasters)
 
 
 def is_healthy(node):
