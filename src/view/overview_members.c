@@ -265,6 +265,25 @@ static void members_add_unseen(const struct status_facts *facts, const struct me
         overview_add_broken_stream(facts, member, PROBLEM_STANDBY_UNSEEN, "the primary does not see it stream", list);
 }
 
+/* age_us: of its last report, or NOT_KNOWN if none has arrived. */
+static void members_add_silence(const struct status_facts *facts, const struct member *member, int64_t age_us,
+                                struct notes *list)
+{
+    const struct border_memory *border = manager_snapshot(facts->manager).border;
+
+    if (age_us != NOT_KNOWN) {
+        const struct member *lossy = overview_find_lossy_end(facts, member, facts->settings->node_id);
+        notes_add(list, PROBLEM_NO_HEARTBEAT, "no heartbeat from its raftmgrd for %s%s", status_duration(age_us).text,
+                  lossy ? text_of(", probably because %s loses packets", lossy->name).text : ". " CHECK_HOST);
+    } else if (border_find_standing(border, member->raft_id, facts->now_us) == BORDER_EARLIER) {
+        notes_add(list, PROBLEM_NO_HEARTBEAT,
+                  "its raftmgrd runs an earlier release, whose heartbeats this one cannot read");
+    } else {
+        notes_add(list, PROBLEM_NO_HEARTBEAT,
+                  "no heartbeat from its raftmgrd since the local raftmgrd started. " CHECK_HOST);
+    }
+}
+
 static void member_problems(const struct status_facts *facts, const struct member *member, const struct report *report,
                             int64_t age_us, struct notes *list)
 {
@@ -274,15 +293,8 @@ static void member_problems(const struct status_facts *facts, const struct membe
 
     if (member_keeps_commits(member))
         notes_add(list, PROBLEM_COMMITS_LOST, "%s", notes_name_node(KEEPS_COMMITS, member->name, named));
-    if (!report) {
-        notes_add(list, PROBLEM_NO_HEARTBEAT,
-                  "no heartbeat from its raftmgrd since the local raftmgrd started. " CHECK_HOST);
-        return;
-    }
-    if (!status_fresh(facts, member)) {
-        const struct member *lossy = overview_find_lossy_end(facts, member, facts->settings->node_id);
-        notes_add(list, PROBLEM_NO_HEARTBEAT, "no heartbeat from its raftmgrd for %s%s", status_duration(age_us).text,
-                  lossy ? text_of(", probably because %s loses packets", lossy->name).text : ". " CHECK_HOST);
+    if (!report || !status_fresh(facts, member)) {
+        members_add_silence(facts, member, report ? age_us : NOT_KNOWN, list);
         return;
     }
     /* The problem of a hindrance says more. */

@@ -68,6 +68,9 @@ json_t *waits_json(const struct status_facts *facts)
 
     if (!facts->member || sight.cluster->cluster_id == 0 || sight.node->removed)
         return list;
+    /* It cannot read the reports of earlier releases, so a sound primary would look lost. */
+    if (!sight.node->hello && border_holds(sight.cluster))
+        return list;
     status_plan(facts, &plan);
     if (cluster_follows(sight.cluster)) {
         waits_append_following(list, facts, outage_find(&sight, &plan));

@@ -7,6 +7,7 @@
 #include "core/log/format0.h"
 #include "core/log/proposal.h"
 #include "view/overview.h"
+#include "view/status_json.h"
 
 #include "status_world.h"
 
@@ -131,6 +132,20 @@ static void holds_only_what_it_cannot_operate(void)
     CU_ASSERT(border_is_prepared(cluster) && border_holds(cluster));
     memset(cluster, 0, sizeof *cluster);
     CU_ASSERT(border_is_prepared(cluster) && !border_holds(cluster));
+}
+
+/* Its reports cannot be read, so nothing is known against it. */
+static void an_old_primary_does_not_count_as_down(void)
+{
+    begin(6, COMPATIBILITY_0_6, PAUSE_ON);
+    memset(manager->peers, 0, sizeof manager->peers);
+    manager_note_earlier(manager, raft_id_of(A), WORLD_NOW_US);
+    (void)turn();
+    json_auto_t *status = status_json(&world.facts);
+    const json_t *problems = json_object_get(json_array_get(json_object_get(status, "members"), 0), "problems");
+    CU_ASSERT_EQUAL(json_array_size(json_object_get(status, "waits")), 0);
+    CU_ASSERT_FATAL(json_array_size(problems) == 1);
+    CU_ASSERT_PTR_NOT_NULL(strstr(json_string_value(json_array_get(problems, 0)), "runs an earlier release"));
 }
 
 static void converts_and_then_takes_part(void)
@@ -305,6 +320,7 @@ static void each_recorded_state_takes_the_conversion(void)
 }
 
 static const struct unit_test tests[] = {
+    { "status does not take the primary of an earlier release for lost", an_old_primary_does_not_count_as_down },
     { "each recorded state takes the conversion", each_recorded_state_takes_the_conversion },
     { "the border holds only what a daemon cannot operate", holds_only_what_it_cannot_operate },
     { "the leader converts, and then takes part", converts_and_then_takes_part },
