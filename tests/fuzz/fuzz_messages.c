@@ -1,4 +1,4 @@
-/* fuzz_messages.c - messages between members, of every format. A report is also assessed, and shown in the status. */
+/* fuzz_messages.c - messages between members, in each operable format. A report is also assessed, and shown in the status. */
 #include "fuzz.h"
 
 #include "core/log/codec.h"
@@ -7,9 +7,7 @@
 
 static void seed_message(struct message *message)
 {
-    uint32_t oldest = message->kind == MESSAGE_TAIL ? 5 : FORMAT_OLDEST;
-
-    for (message->format = oldest; message->format <= FORMAT_NEWEST; message->format++) {
+    for (message->format = FORMAT_OPERABLE; message->format <= FORMAT_NEWEST; message->format++) {
         AUTO(buf) bytes = { .max = MESSAGE_BYTES_MAX };
         message_encode(message, &bytes);
         fuzz_seed(bytes.bytes, bytes.length);
@@ -66,7 +64,7 @@ static void show_report(const struct report *report)
 /* Returns whether the decoder may have dropped a problem's name, as it does with the names of a later release. */
 static bool lacks_a_name(const struct message *message)
 {
-    if (message->kind != MESSAGE_REPORT || message->format < 6)
+    if (message->kind != MESSAGE_REPORT)
         return false;
     for (uint32_t i = 0; i < message->report.problems.count; i++)
         if (message->report.problems.list[i].name == PROBLEM_NONE)
