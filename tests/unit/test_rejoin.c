@@ -271,7 +271,7 @@ static void the_order_has_all_settings(void)
     CU_ASSERT_EQUAL(rejoin_order_read("later=secret", sizeof "later=secret", &read, &err), -ERR_USAGE);
     CU_ASSERT_STRING_EQUAL(err.text, "the order has 'later', which is not known");
     CU_ASSERT_EQUAL(sizeof order.config, 36040);
-    CU_ASSERT_TRUE(sizeof(long) < 8 || sizeof order.what.conf == 3976);
+    CU_ASSERT_TRUE(sizeof(long) < 8 || sizeof order.what.conf == 3968);
 }
 
 /* Otherwise a rewind that an earlier release has begun would go on without any relation file. */
