@@ -8,7 +8,7 @@ from shell import Failure, ms, now_us, wait_for
 
 FEW_SLOTS = 48  # with so many logical slots, 0.8.0 and 0.9.0 take format 8
 # Commits wait while the only standby reconnects, as it does when the releases write another primary_conninfo.
-GAP_MAX_US = 1_000_000
+GAP_MAX_US = 500_000
 OLD_PROGRAMS = "the programs of earlier releases found the cluster"
 GAP = "rmctl archive repair"
 
