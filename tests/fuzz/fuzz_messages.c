@@ -1,4 +1,4 @@
-/* fuzz_messages.c - messages between members, in each operable format. A report is also assessed, and shown in the status. */
+/* fuzz_messages.c - messages between members. A report is also assessed, and shown in the status. */
 #include "fuzz.h"
 
 #include "core/log/codec.h"
