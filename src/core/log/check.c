@@ -118,7 +118,7 @@ static const char *check_requirements(const struct cluster *cluster)
 /* Each election gives out a number above all that were given out or seen (R9). */
 static const char *check_timelines(const struct cluster *cluster)
 {
-    const struct known_timeline *newest;
+    const struct known_timeline *newest = NULL;
     uint32_t last = cluster->timeline_old.no;
 
     if (cluster->known_timeline_count == 0 || cluster->known_timeline_count > KNOWN_TIMELINES_MAX)
