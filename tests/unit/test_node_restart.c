@@ -109,6 +109,11 @@ static void a_restart_waits_for_its_clients(void)
         node_observe_prepared(&view, &cluster, NULL, NOW + waited_us);
         node_decide(&cluster, &view, NOW, &plan);
         CU_ASSERT_EQUAL(plan.action.kind == ACT_STOP, waited_us == 0);
+        CU_ASSERT_EQUAL(plan.action.spares_short, waited_us == 0);
+        view.service.report.repairs = true;
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_FALSE(plan.action.spares_short);
+        view.service.report.repairs = false;
         view.restart = RESTART_NONE;
     }
     node_observe_restart(&view, NOW + SECOND);

@@ -40,10 +40,10 @@ static void the_stop_waits_for_its_preparation(void)
     node_observe_prepared(&view, &cluster, NULL, NOW);
     decide(NOW);
     CU_ASSERT(!plan.prepare_stop && plan.action.kind == ACT_STOP);
-    CU_ASSERT(plan.action.ends_idle);
+    CU_ASSERT(plan.action.ends_idle && plan.action.spares_short);
     view.holds_clients = true;
     decide(NOW);
-    CU_ASSERT(plan.action.kind == ACT_STOP && !plan.action.ends_idle);
+    CU_ASSERT(plan.action.kind == ACT_STOP && !plan.action.ends_idle && plan.action.spares_short);
 }
 
 /* R52: the server goes on, and no stop is ever reported for this switchover. */

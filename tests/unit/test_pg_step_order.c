@@ -43,7 +43,8 @@ static const struct {
                          "starting the server\n"
                          "waiting for the server to accept connections\n"
                          "confirming the settings\n" },
-    { ACT_STOP, "ending idle sessions\n"
+    { ACT_STOP, "letting short sessions end\n"
+                "ending idle sessions\n"
                 "writing the last checkpoint\n"
                 "shutting the server down\n"
                 "ending the server at once\n"

@@ -42,6 +42,7 @@ struct pg_action {
     int64_t stop_fast_us; /* STOP: how long a fast shutdown may take */
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
     bool hands_over;      /* CHECKPOINT, STOP: for a switchover. slots[0] is the target's */
+    bool spares_short;    /* STOP: a primary first lets short work end (short_work.h) */
     bool ends_idle;       /* STOP: idle sessions end first, since no client waits yet */
     bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */

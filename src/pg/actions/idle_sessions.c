@@ -104,7 +104,7 @@ bool idle_sessions_took_long(const struct action *action)
 {
     const struct idle_sessions *idle = action->state;
 
-    return idle->took_us >= LONG_US;
+    return action->what.ends_idle && idle->before.took_us + idle->took_us >= LONG_US;
 }
 
 static int idle_checkpointed(struct action *action, const struct conn_answer *answer, struct err *err)

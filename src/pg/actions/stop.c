@@ -37,6 +37,7 @@ static void stop_release(void *state)
     struct stop *stop = state;
 
     buf_release(&stop->decoders);
+    buf_release(&stop->idle.before.young);
 }
 
 static bool stop_has_processes(const struct action *action)
@@ -208,6 +209,7 @@ static bool stop_is_asked_for_end(const struct action *action)
 }
 
 static const struct step stop_steps[] = {
+    { "letting short sessions end", short_sessions_await, short_sessions_may_end },
     { "ending idle sessions", idle_sessions_end, idle_sessions_may_be_many },
     { "writing the last checkpoint", idle_sessions_checkpoint, idle_sessions_took_long },
     { "shutting the server down", stop_shut_down, ALWAYS },
@@ -218,4 +220,4 @@ static const struct step stop_steps[] = {
 };
 
 const struct procedure stop_procedure = { stop_steps, ARRAY_LEN(stop_steps), sizeof(struct stop), stop_release };
-const struct procedure kill_procedure = { stop_steps + 3, ARRAY_LEN(stop_steps) - 3, sizeof(struct stop), NULL };
+const struct procedure kill_procedure = { stop_steps + 4, ARRAY_LEN(stop_steps) - 4, sizeof(struct stop), NULL };

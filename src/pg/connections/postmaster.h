@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include "base/buf.h"
 #include "core/types.h"
 
 enum postmaster_status {
@@ -46,6 +47,12 @@ void postmaster_end_child(pid_t postmaster, pid_t child);
 /* Ends the connections whose clients have not sent their first message. */
 void postmaster_end_silent_logins(pid_t postmaster);
 int postmaster_count_children(pid_t postmaster);
+struct young_session {
+    pid_t pid;
+    int64_t started_us; /* by clock_boot_us(), up to a clock tick too early */
+};
+/* Appends the sessions of clients that have connected since then, also those that are still logging in. */
+void postmaster_list_young_sessions(pid_t postmaster, int64_t since_us, struct buf *ret_list);
 /* Sends SIGKILL to the children of a process, to their children, and so on. */
 void postmaster_kill_descendants(pid_t parent);
 /* It has no children but these, connections that it refuses, and the helpers that stay to its end: the checkpointer,

@@ -173,7 +173,7 @@ static void hand_over(struct node_turn *turn, enum act_kind kind)
     action->rest_archiver = target && wal_report_takes_archive(turn->cluster, turn->view, operation->to);
     action->hands_over = action->read_end = target != NULL;
     action->ends_idle = target && !turn->view->holds_clients;
-    action->planned = true;
+    action->planned = action->spares_short = true;
     action->decoders_us = kind == ACT_STOP ? decoders_patience_us(&turn->cluster->change) : 0;
     action->clients_wait =
         target || (turn->cluster->change.wish.kind == CHANGE_RESTORE && !cluster_demotes(turn->cluster));
