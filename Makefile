@@ -104,12 +104,12 @@ CLI := $(filter-out $(CLI_MAIN),$(call objects,cli))
 
 COMMANDS := $(BUILD)/gen/cli/commands.inc
 
-BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker)
+BINS := $(addprefix $(BUILD)/bin/,raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker raftmgr-proxy)
 # Only the entry points of the container images run it, so it is not installed in PATH.
 CONTAINER_BIN := $(BUILD)/bin/raftmgr-container
 
 # What unit tests may link; a suite of the inner layers runs alone with fewer (UNIT_DIRS="base core" T=lease).
-UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address container
+UNIT_DIRS ?= base core member consensus net pg guard view control http daemon cli worker address container proxy
 UNIT_OBJECTS = $(filter-out %/main.o $(DAEMON_MAIN),$(foreach dir,$(UNIT_DIRS),$(call objects,$(dir))))
 # Other targets take a T with colons or several words, which would break the rules below.
 UNIT_SUITE := $(if $(findstring :,$(T))$(word 2,$(T)),,$(T))
@@ -121,7 +121,7 @@ UNIT_BIN := $(BUILD)/bin/unit$(if $(UNIT_SUITE),-$(UNIT_SUITE))
 SIM_BIN := $(BUILD)/bin/raftmgr-sim
 # Its operator reads the real texts of status.
 SIM_VIEW := $(filter $(addprefix $(BUILD)/obj/,view/overview.o view/overview_%.o view/status.o view/notes.o view/silences.o \
-	view/source_view.o view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
+	view/source_view.o view/proxy_view.o view/repmgr_rows.o pg/connections/conninfo.o),$(SHELL_PARTS) $(PG))
 # tests/sim/plant_rules.c plants bugs in these rules.
 SIM_WRAPS := -Wl,--wrap=node_elected,--wrap=node_primary,--wrap=offer_judge,--wrap=packet_loss_judge
 SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
@@ -229,6 +229,11 @@ $(BUILD)/bin/raftmgr-address: $(call objects,address) $(CORE) $(BASE)
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^
+
+$(BUILD)/bin/raftmgr-proxy: $(call objects,proxy) $(NET) $(CORE) $(BASE)
+	@mkdir -p $(@D)
+	$(call says,LD)
+	$(Q)$(CC) $(LDFLAGS_ALL) -pthread -o $@ $^ $(LIB_UV) $(LIB_PQ) $(LIB_TLS)
 
 $(CONTAINER_BIN): $(call objects,container) $(PG) $(NET) $(GUARD) $(CORE) $(BASE)
 	@mkdir -p $(@D)
@@ -599,7 +604,8 @@ cover: ## how much of each file unit tests, stories and some seeds reach; core a
 
 INSTALL_ROOT := $(DESTDIR)$(PREFIX)
 UNITS := raftmgrd.service raftmgr-address.service raftmgrd@.service raftmgr-address@.service \
-	raftmgr-drill.service raftmgr-drill.timer raftmgr-drill@.service raftmgr-drill@.timer
+	raftmgr-drill.service raftmgr-drill.timer raftmgr-drill@.service raftmgr-drill@.timer \
+	raftmgr-proxy@.service raftmgr-pgbouncer@.service
 part = $(word $(1),$(subst :, ,$(file)))
 man_file = share/man/man$(subst .,,$(suffix $(1)))/$(notdir $(1))
 # What is installed: the file, its place below $(DESTDIR)$(PREFIX), its mode.

@@ -8,7 +8,7 @@
 %global lib %{_exec_prefix}/lib
 # Rocky 9's policy knows /run as /var/run.
 %global selinux_paths /var/run/raftmgr(-[^/]+)?(/.*)?
-%global units raftmgr-address.service 'raftmgr-address@*.service' raftmgrd.service 'raftmgrd@*.service'
+%global units raftmgr-address.service 'raftmgr-address@*.service' raftmgrd.service 'raftmgrd@*.service' 'raftmgr-proxy@*.service'
 # The Makefile has its own hardening, and links the guard statically.
 %undefine _auto_set_build_flags
 # raftmgrd names the functions of a backtrace from its own symbol table, so only the debug information is split off.

@@ -49,9 +49,10 @@ struct key_chain {
 struct key_proof {
     struct key key; /* none: it has a certificate */
     struct key_chain chain;
-    struct key pass;   /* a caller holds this secret or invitation */
-    bool secret;       /* it knows the same secret as this node */
-    void *certificate; /* signed by the user's authority; NULL: the cluster has none */
+    struct key pass;      /* a caller holds this secret or invitation */
+    bool secret;          /* it knows the same secret as this node */
+    void *certificate;    /* signed by the user's authority; NULL: the cluster has none */
+    struct key authority; /* only for a proxy, which has no file of authorities: the digest of that one's key */
 };
 
 static inline bool key_is(const struct key *left, const struct key *right)

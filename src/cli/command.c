@@ -27,8 +27,9 @@ static const struct {
 };
 
 /* These options came after 0.5.0. They must not take an abbreviation, such as --archive, from an earlier one. */
-static const enum option_id later_options[] = { OPTION_SOURCE, OPTION_ARCHIVE, OPTION_REWIND,   OPTION_SOURCE_END,
-                                                OPTION_NODE,   OPTION_UNDO,    OPTION_DURATION, OPTION_MAX_OUTAGE };
+static const enum option_id later_options[] = { OPTION_SOURCE, OPTION_ARCHIVE,   OPTION_REWIND,    OPTION_SOURCE_END,
+                                                OPTION_NODE,   OPTION_UNDO,      OPTION_DURATION,  OPTION_MAX_OUTAGE,
+                                                OPTION_LISTEN, OPTION_READ_PORT, OPTION_PGBOUNCER, OPTION_PROXY_NAME };
 
 /* The tables for getopt_long, made from options.def. */
 struct getopt_tables {

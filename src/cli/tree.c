@@ -1,6 +1,31 @@
 /* tree.c - the commands of rmctl, with their options and arguments. repmgr's groups are in tree_repmgr.c. */
 #include "cli/tree.h"
 
+static const struct command proxy_commands[] = {
+    { .name = "invite",
+      .takes = OPTIONS(TAKES_CONFIG),
+      .brief = "print the word with which a proxy finds this cluster",
+      .more = "It has no secret, and serves any number of proxies.",
+      .only_reads = true,
+      .run = run_proxy_invite },
+    { .name = "setup",
+      .args = "INVITATION",
+      .args_min = 1,
+      .args_max = 1,
+      .takes =
+          OPTIONS(OPTION_LISTEN, OPTION_PORT, OPTION_READ_PORT, OPTION_PGBOUNCER, OPTION_PROXY_NAME, OPTION_TIMEOUT),
+      .brief = "give this host one local address for writes, and one for reads",
+      .more = "Run it as root on the host of an application. Repeating it ends no session.",
+      .texts =
+          TEXTS({ OPTION_PORT, "port for writes (7432)" }, { OPTION_TIMEOUT, "seconds to wait for a primary (15)" }),
+      .run = run_proxy_setup },
+    { .name = "remove",
+      .takes = OPTIONS(OPTION_PROXY_NAME),
+      .brief = "stop this host's proxy, and remove its configuration",
+      .run = run_proxy_remove },
+    { .name = NULL },
+};
+
 static const struct command member_commands[] = {
     { .name = "invite",
       .takes = OPTIONS(OPTION_CONFIG_FILE, OPTION_EXPIRES, OPTION_ONCE, OPTION_WITNESS, OPTION_TRUSTED,
@@ -422,6 +447,7 @@ static const struct command top_commands[] = {
       .run = run_unpause },
     { .name = "config", .topic = TOPIC_SET, .brief = "show and change settings", .children = config_commands },
     { .name = "hba", .topic = TOPIC_SET, .brief = "keep rules of pg_hba.conf on all nodes", .children = hba_commands },
+    { .name = "proxy", .topic = TOPIC_SET, .brief = "give applications one address", .children = proxy_commands },
     { .name = "init",
       .topic = TOPIC_NODES,
       .takes = OPTIONS(OPTION_JOIN, OPTION_WITNESS, OPTION_NODE_ID, OPTION_NODE_NAME, OPTION_ADDRESS, OPTION_PGDATA,

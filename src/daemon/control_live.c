@@ -16,6 +16,13 @@ static void control_wake(void *ctx)
     daemon_wake(ctx);
 }
 
+static void control_proxy_map(void *ctx, struct proxy_map *ret_map)
+{
+    const struct daemon *daemon = ctx;
+
+    proxy_keeper_map(&daemon->proxy_keeper, ret_map);
+}
+
 static void control_facts(void *ctx, int64_t now_us, struct status_facts *ret_facts)
 {
     daemon_facts(ctx, now_us, ret_facts);
@@ -198,6 +205,7 @@ void control_live(struct daemon *daemon, struct control *ret_control)
         .describe = settle_describe,
         .wake = control_wake,
         .facts = control_facts,
+        .proxy_map = control_proxy_map,
         .server_details = control_server_details,
         .try_parameter = control_try_parameter,
         .try_rows = daemon->settings.node_kind == NODE_DATA ? control_try_rows : NULL,

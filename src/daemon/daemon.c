@@ -155,6 +155,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
     struct daemon *daemon = prepare->data;
     int64_t now_us = clock_boot_us();
     int64_t wake_at_us = now_us + 1000000;
+    struct client_hold hold = { 0 };
 
     if (!daemon->crank.wanted || daemon->closing)
         return;
@@ -209,10 +210,13 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
-            preparation_turn(daemon->preparation, now_us);
+            hold = preparation_turn(daemon->preparation, daemon->proxy_keeper.count > 0, daemon->proxy_keeper.held,
+                                    now_us);
         } else {
             (void)disk_trial_turn(&daemon->data_keeper.disks, &daemon->settings, daemon->manager, false, now_us);
         }
+        const int64_t proxies_at_us = proxy_keeper_turn(&daemon->proxy_keeper, hold.stop, hold.pause_ms, now_us);
+        wake_at_us = proxies_at_us < wake_at_us ? proxies_at_us : wake_at_us;
     }
     if (!daemon->closing)
         protection_keeper_turn(&daemon->protection_keeper, now_us);
@@ -495,8 +499,10 @@ int daemon_open(struct daemon *daemon, struct err *err)
         failed = net_open(&daemon->net, &daemon->loop, &net, &callbacks, err);
     if (!failed)
         failed = keys_open(&daemon->keys, err);
-    if (!failed)
+    if (!failed) {
         addresses_recall(&daemon->addresses, daemon->net);
+        proxy_keeper_open(&daemon->proxy_keeper, &daemon->control, daemon->net, &daemon->identity.cluster_id);
+    }
     if (!failed && settings->node_kind == NODE_DATA)
         failed = open_pg(daemon, err);
     if (!failed && settings->node_kind == NODE_DATA)

@@ -32,6 +32,7 @@
 #include "daemon/keepers/knocker.h"
 #include "daemon/keepers/password_keeper.h"
 #include "daemon/keepers/protection_keeper.h"
+#include "daemon/keepers/proxy_keeper.h"
 #include "daemon/keepers/publisher.h"
 #include "daemon/keepers/settings_keeper.h"
 #include "daemon/keepers/sharer.h"
@@ -117,6 +118,7 @@ struct daemon {
     struct data_keeper data_keeper;
     struct history_keeper history_keeper;
     struct bridge_keeper bridge_keeper;
+    struct proxy_keeper proxy_keeper;
     struct job_runner job_runner;
     struct work_keeper work_keeper;    /* not open on a witness */
     struct relays relays;              /* not open on a witness */

@@ -109,6 +109,7 @@ void daemon_close(struct daemon *daemon)
     control_socket_close(daemon->status_socket);
     daemon->control_socket = daemon->status_socket = NULL;
     http_keeper_close(&daemon->http_keeper);
+    proxy_keeper_close(&daemon->proxy_keeper);
     knocker_close(&daemon->knocker);
     password_keeper_close(&daemon->password_keeper);
     protection_keeper_end(&daemon->protection_keeper);

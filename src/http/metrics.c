@@ -9,6 +9,7 @@
 #include "view/change.h"
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
+#include "view/proxy_view.h"
 #include "view/silences.h"
 #include "view/source_view.h"
 
@@ -311,6 +312,23 @@ static void metrics_put_daemon(const struct metrics *metrics, const struct statu
                 "Time at which raftmgrd last crashed or hung, in seconds since 1970. 0 if it has not since the boot.");
 }
 
+static void metrics_put_proxies(const struct metrics *metrics, const struct status_facts *facts)
+{
+    static const char *const states[] = { "writing", "reading", "waiting" };
+    struct proxy_guest proxies[PROXIES_MAX];
+    const uint32_t count = proxy_view_list(facts->proxies, proxies);
+
+    if (count > 0)
+        metrics_describe(metrics, "raftmgr_proxy_sessions", "Sessions of each proxy that follows this node.");
+    for (const struct proxy_guest *proxy = proxies; proxy < proxies + count; proxy++) {
+        const uint32_t values[] = { proxy->report.writing, proxy->report.reading, proxy->report.waiting };
+        for (size_t i = 0; i < ARRAY_LEN(states); i++)
+            (void)fprintf(metrics->out,
+                          "raftmgr_proxy_sessions{%s,proxy=\"%s\",host=\"%s\",state=\"%s\"} %" PRIu32 "\n",
+                          metrics->labels, proxy->report.name, proxy->host, states[i], values[i]);
+    }
+}
+
 /* Writes one series for each name among the notes about a node, or about the cluster (NULL). Returns their number. */
 static unsigned metrics_put_problems_of(const struct metrics *metrics, const struct overview *overview,
                                         const struct overview_member *about, unsigned written)
@@ -371,6 +389,7 @@ static void metrics_put_self(const struct metrics *metrics, const struct overvie
     metrics_put_ends(metrics, overview->facts);
     metrics_put_pages(metrics, overview->facts);
     metrics_put_daemon(metrics, overview->facts);
+    metrics_put_proxies(metrics, overview->facts);
     if (self->member->kind != NODE_DATA)
         return;
     check_node_make(overview->facts, &node);

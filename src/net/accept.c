@@ -10,6 +10,7 @@
 #include "net/hello.h"
 #include "net/private.h"
 #include "net/proof.h"
+#include "net/tls_proxy.h"
 
 #include <errno.h>
 #include <netdb.h>
@@ -102,6 +103,24 @@ static bool accept_answer_hello(struct conn *conn, uint64_t wanted_id)
     return !no && believed && conn->phase != CONN_DOWN;
 }
 
+/* A proxy proves nothing, so it never reaches the checks of a member, and names none. */
+static void accept_take_proxy(struct conn *conn)
+{
+    const struct net *net = conn->net;
+    struct err why = { .code = ERR_REFUSED, .text = "this program does not serve proxies" };
+
+    conn->peer_id = conn->hello.raft_id = 0;
+    accept_find_hosts(conn);
+    struct net_link *link = net->welcome ? net->welcome(net->welcome_ctx, &conn->hello, &why) : NULL;
+    if (link)
+        link_accepted(conn, link);
+    accept_send_answer(conn,
+                       link                    ? HELLO_WELCOME
+                       : why.code == ERR_STALE ? HELLO_EXPELLED
+                                               : HELLO_REFUSED,
+                       link ? "" : why.text);
+}
+
 static void accept_read_hello(struct conn *conn, const uint8_t *bytes, size_t length)
 {
     struct cursor from = cursor_of(bytes, length);
@@ -119,6 +138,14 @@ static void accept_read_hello(struct conn *conn, const uint8_t *bytes, size_t le
         return;
     }
     conn->kind = conn->hello.kind;
+    if (conn->kind == NET_PROXY) {
+        accept_take_proxy(conn);
+        return;
+    }
+    if (tls_is_anonymous(conn->ssl)) {
+        conn_close(conn, ERR_REFUSED, "the other side has shown no certificate");
+        return;
+    }
     conn->peer_id = conn->hello.raft_id;
     if (!accept_answer_hello(conn, wanted_id))
         return;
@@ -179,7 +206,7 @@ static bool accept_make_room(struct net *net)
 
     for (struct conn *conn = net->conns; conn; conn = conn->next) {
         if (conn->inbound && conn->phase == CONN_UP)
-            proven++;
+            proven += conn->kind != NET_PROXY;
         else if (conn->inbound && unproven < NET_UNPROVEN_MAX)
             waiting[unproven++] = conn;
     }

@@ -390,12 +390,14 @@ static void socket_ready(void *owner, int events)
         (void)err_set_errno(&why, number ? number : ECONNRESET,
                             conn->phase == CONN_CONNECTING ? "could not connect" : "connection broke");
         conn->why = why;
+        conn->host_answered = number == ECONNREFUSED || number == ECONNRESET;
         if (conn->phase != CONN_CONNECTING || !conn->establish->try_another || !conn->establish->try_another(conn))
             conn_fail(conn, NULL);
         return;
     }
     if (conn->phase == CONN_CONNECTING) {
         conn->phase = CONN_HANDSHAKE;
+        conn->host_answered = true;
         conn_deadline(conn, conn_time_left(conn));
         conn_handshake(conn);
         return;
@@ -425,7 +427,7 @@ void conn_set_up(struct conn *conn)
 {
     assert(conn->phase == CONN_HELLO && conn->ops);
     conn->phase = CONN_UP;
-    conn->net->refused = false;
+    conn->net->refused = conn->net->refused && conn->kind == NET_PROXY;
     conn_deadline(conn, 0);
 }
 

@@ -65,6 +65,7 @@ struct conn {
     size_t out_start, out_end, out_size;
     struct net_packets packets; /* as last read from the socket, which is also done before it is closed */
     struct err why;             /* ERR_OK: none yet */
+    bool host_answered;         /* outgoing: the last address has accepted or refused the connection */
 };
 
 /* Creates a connection without a socket, in net->conns. It lives until conn_fail or conn_close. */

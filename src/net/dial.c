@@ -71,6 +71,7 @@ static bool dial_try_next(struct conn *conn)
         }
         socket_options(fd);
         if (connect(fd, to, length) < 0 && errno != EINPROGRESS) {
+            conn->host_answered = errno == ECONNREFUSED;
             (void)err_set_errno(&conn->why, errno, "could not connect");
             (void)close(fd);
             continue;

@@ -39,7 +39,7 @@ int hello_decode(struct net_hello *ret_hello, uint64_t *ret_wanted_id, const uin
     hello.start_no = cursor_u64(&cursor);
     uint64_t wanted_id = cursor_u64(&cursor);
     cursor_text(&cursor, hello.address, sizeof hello.address);
-    if (!cursor_done(&cursor) || kind < NET_RAFT || kind > NET_RELAY)
+    if (!cursor_done(&cursor) || kind < NET_RAFT || kind > NET_PROXY)
         return err_set(err, ERR_CONFIG, "the other side sent a damaged greeting");
     hello.kind = (enum net_kind)kind;
     *ret_hello = hello;

@@ -90,7 +90,7 @@ void net_close(struct net *net, void (*done)(void *ctx), void *ctx)
 bool net_is_refused(const struct net *net)
 {
     for (const struct conn *conn = net->conns; conn; conn = conn->next)
-        if (conn->phase == CONN_UP)
+        if (conn->phase == CONN_UP && conn->kind != NET_PROXY)
             return false;
     return net->refused;
 }
@@ -102,8 +102,7 @@ static void net_end_old_identity(struct net *net)
 
     for (struct conn *conn = net->conns; conn; conn = next) {
         next = conn->next;
-        if (conn->phase == CONN_UP &&
-            (conn->kind == NET_RAFT || conn->kind == NET_RELAY || (conn->kind == NET_PEER && conn->inbound)))
+        if (conn->phase == CONN_UP && conn->kind != NET_REQUEST && (conn->kind != NET_PEER || conn->inbound))
             conn_close(conn, ERR_STALE, "the identity of this node has changed");
     }
 }

@@ -23,7 +23,8 @@
 #define NET_REQUEST_BYTES_MAX (1024u << 10) /* one request or one reply */
 #define NET_QUEUE_BYTES_MAX (1024u << 10)   /* unsent peer messages of one connection; more are dropped */
 
-enum net_kind { NET_RAFT = 1, NET_PEER = 2, NET_REQUEST = 3, NET_RELAY = 4 }; /* the purpose of a connection */
+/* The purpose of a connection. */
+enum net_kind { NET_RAFT = 1, NET_PEER = 2, NET_REQUEST = 3, NET_RELAY = 4, NET_PROXY = 5 };
 
 struct net_hello { /* the identity that a dialler sends */
     enum net_kind kind;
@@ -55,6 +56,7 @@ struct net_config {
     const char *cert_file, *key_file, *ca_file;
     const char *crl_file; /* may be NULL */
     const char *name;     /* that a certificate must have when it is loaded again; NULL: any */
+    bool proxy;           /* in place of all the above: it has no credential, and only makes links (net_link.h) */
 };
 
 struct net;

@@ -3,11 +3,12 @@
 #define RAFTMGR_NET_PRIVATE_H
 
 #include "net/conn.h"
+#include "net/net_link.h"
 #include "net/net_trust.h"
 
 #define NET_ESTABLISH_MS 2000 /* connect, handshake and hello together, either side */
 #define NET_UNPROVEN_MAX 64   /* inbound connections before their welcome; a new one replaces one of them */
-#define NET_INBOUND_MAX 256   /* authenticated inbound connections */
+#define NET_INBOUND_MAX 256   /* authenticated inbound connections. The owner limits those of proxies */
 
 struct peer;
 struct resolver;
@@ -28,6 +29,8 @@ struct net {
     unsigned handles; /* our handles that the loop still has */
     bool refused;     /* the newest handshake failed on the secret or the certificates */
     bool closing;
+    net_welcome_fn *welcome; /* NULL: proxies are refused */
+    void *welcome_ctx;
     void (*done)(void *ctx);
     void *done_ctx;
 };
@@ -56,6 +59,7 @@ void socket_options_patient(int fd);
 void peer_accepted(struct conn *conn);
 void request_accepted(struct conn *conn);
 void stream_accepted(struct conn *conn);
+void link_accepted(struct conn *conn, struct net_link *link);
 
 /* Makes all outgoing peer connections again, because our hello has changed. */
 void peer_redial_all(struct net *net);

@@ -140,7 +140,7 @@ void net_judge_again(struct net *net)
 
     for (struct conn *conn = net->conns; conn; conn = next) {
         next = conn->next;
-        if (conn->phase != CONN_UP || conn->kind == NET_REQUEST)
+        if (conn->phase != CONN_UP || conn->kind == NET_REQUEST || (conn->kind == NET_PROXY && conn->inbound))
             continue;
         if (!proof_holds(conn, conn->peer_id, reason, sizeof reason))
             conn_close(conn, ERR_REFUSED, reason);

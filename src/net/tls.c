@@ -4,6 +4,7 @@
 #include "base/secret.h"
 #include "net/certificate.h"
 #include "net/sign.h"
+#include "net/tls_proxy.h"
 
 #include <errno.h>
 #include <openssl/err.h>
@@ -98,6 +99,20 @@ static int use_certificates(SSL_CTX *ctx, const struct net_config *config, struc
     return 0;
 }
 
+/* The handshake with keys needs a key on both sides. Nobody knows this one. */
+static int use_nothing(struct tls *tls, struct err *err)
+{
+    struct key_seed seed;
+
+    *tls = (struct tls){ .dialler = common_ctx(TLS_client_method()), .of_proxy = true };
+    if (!tls->dialler)
+        return err_set(err, ERR_CONFIG, "could not set TLS up: %s", library_reason());
+    tls_proxy_prepare_dialler(tls->dialler);
+    sign_make_seed(&seed);
+    tls_key_set(&tls->own, &seed);
+    return 0;
+}
+
 int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
 {
     bool any_file = config->cert_file || config->key_file || config->ca_file;
@@ -105,6 +120,8 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
     bool by_secret = config->secret_file || config->secret;
     int failed = 0;
 
+    if (config->proxy)
+        return use_nothing(tls, err);
     *tls = (struct tls){ 0 };
     if (by_secret && any_file)
         return err_set(err, ERR_CONFIG, "a secret and certificates cannot be used together; choose one");
@@ -120,6 +137,8 @@ int tls_init(struct tls *tls, const struct net_config *config, struct err *err)
         failed = use_certificates(tls->acceptor, config, err);
     if (failed)
         tls_release(tls);
+    else if (!by_secret)
+        tls_proxy_prepare_acceptor(tls->acceptor);
     return failed;
 }
 
@@ -168,7 +187,8 @@ SSL *tls_session(struct tls *tls, int fd, bool dials)
 {
     SSL *ssl = SSL_new(dials ? tls->dialler : tls->acceptor);
 
-    if (!ssl || SSL_set_fd(ssl, fd) != 1 || (dials && tls->own.pair && !tls_key_offer(&tls->own, ssl))) {
+    if (!ssl || SSL_set_fd(ssl, fd) != 1 || (dials && tls->own.pair && !tls_key_offer(&tls->own, ssl)) ||
+        (tls->of_proxy && !tls_proxy_offer(ssl))) {
         SSL_free(ssl);
         return NULL;
     }
@@ -183,6 +203,10 @@ bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof)
 {
     if (SSL_version(ssl) != TLS1_3_VERSION)
         return false;
+    if (tls->of_proxy)
+        return tls_key_of_peer(ssl, &ret_proof->key) || tls_proxy_find_authority(ssl, ret_proof);
+    if (tls_is_anonymous(ssl))
+        return true;
     if (!tls->by_secret) {
         ret_proof->certificate = SSL_get0_peer_certificate(ssl);
         return ret_proof->certificate && SSL_get_verify_result(ssl) == X509_V_OK;

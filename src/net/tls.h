@@ -18,6 +18,7 @@ struct tls {
     SSL_CTX *dialler;
     SSL_CTX *acceptor;
     bool by_secret;
+    bool of_proxy;             /* it calls members of either kind (tls_proxy.h) */
     struct pass pass;          /* derived from the secret, */
     struct key_seed pass_seed; /* with the private half of its key */
     bool invited;              /* the secret is an invitation */
@@ -41,7 +42,8 @@ void tls_release(struct tls *tls);
 /* A session on a connected, non-blocking socket. NULL when memory ran out. */
 SSL *tls_session(struct tls *tls, int fd, bool dials);
 
-/* What a finished handshake has shown of the other side: a key or a valid certificate. False: nothing. */
+/* What a finished handshake has shown of the other side: a key or a valid certificate. False: nothing, and it is no
+ * proxy either. */
 bool tls_proven(const struct tls *tls, SSL *ssl, struct key_proof *ret_proof);
 
 /* Writes the reason of the last failed call on ssl to *err: ERR_REFUSED when one side did not accept the other,

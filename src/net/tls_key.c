@@ -3,7 +3,7 @@
 
 #define CERTIFICATES_BYTES_MAX 1024
 
-static const unsigned char protocol[] = "\x0eraftmgr-keys/1"; /* with its length, as in ALPN */
+static const unsigned char protocol[] = TLS_KEY_PROTOCOL;
 #define PROTOCOL_BYTES (sizeof protocol - 1)
 
 void tls_key_set(struct tls_key *key, const struct key_seed *seed)

@@ -11,6 +11,8 @@
 
 #include <openssl/ssl.h>
 
+#define TLS_KEY_PROTOCOL "\x0eraftmgr-keys/1" /* with its length, as in ALPN */
+
 struct tls_key {
     EVP_PKEY *pair; /* NULL: the node has a certificate of an authority instead */
     X509 *certificate;

@@ -21,6 +21,8 @@ enum standing {
     STANDING_DAMAGED, /* its Raft log has failed */
 };
 
+struct proxy_guest;
+
 struct status_facts {
     const struct settings *settings;
     const struct manager *manager; /* cluster.cluster_id 0 until the log says more */
@@ -40,6 +42,7 @@ struct status_facts {
         int32_t node_id;
         const char *address, *failure;
     } failed_calls[MEMBERS_MAX];
+    const struct proxy_guest *proxies; /* PROXIES_MAX rows (proxy_view.h); may be NULL */
     bool guard_attached, guard_armed;
     int32_t guard_pid;
     int64_t begun_us;        /* when this daemon has started */

@@ -11,6 +11,7 @@
 #include "view/copies_json.h"
 #include "view/json_put.h"
 #include "view/overview.h"
+#include "view/proxy_json.h"
 #include "view/schedule_json.h"
 #include "view/silences.h"
 #include "view/source_view.h"
@@ -587,6 +588,7 @@ json_t *status_json(const struct status_facts *facts)
     if (overview.cluster->removed_count > 0)
         json_put(status, "removed_node_ids", json_removed(overview.cluster));
     json_put(status, "drill", founded ? change_json_drill(overview.cluster, facts->wall_us) : NULL);
+    json_put(status, "proxies", proxy_json(facts));
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", json_candidates(&overview));
     json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);

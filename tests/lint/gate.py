@@ -134,18 +134,18 @@ def unselected():
             yield f"{folder} has code of {step}, and selects none of its scenarios: add one of {' '.join(files)}"
 
 
-def uncovered(tests):
-    functions = [inspect.unwrap(SCENARIOS[name].function) for name in scenarios_of(tests)]
+def uncovered(running):
+    functions = [inspect.unwrap(SCENARIOS[name].function) for name in running]
     used = set().union(*map(commands_of, [cluster.Cluster, *functions]))
     yield from (f"no scenario runs 'rmctl {names[0]}'" for names in commands() if not used & set(names))
-    covered = set().union(*map(folders_of, scenarios_of(tests)))
+    covered = set().union(*map(folders_of, running))
     yield from (f"no scenario covers {folder}" for folder in sorted(set(dict(folders.table())) - covered))
 
 
 def faults():
     listed, tests = rows.gate_list(), rows.gate()
     yield from (f"{name} is listed twice" for name, count in collections.Counter(name for name, _ in listed).items() if count > 1)
-    yield from uncovered(tests)
+    yield from uncovered(scenarios_of(tests) | short_scenarios())
     yield from unmet_demands(scenarios_of(tests) | short_scenarios())
     clusters = int(re.search(r"^test-gate: CLUSTERS = (\d+)", (TOP / "tools/release.mk").read_text("utf-8"), re.M)[1])
     seconds = sum(planned / (clusters if test.beside else 1) for test, (_, planned) in zip(tests, listed))

@@ -24,7 +24,7 @@ has_branch_protection() {
     esac
 }
 
-for name in raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker raftmgr-container; do
+for name in raftmgrd rmctl raftmgr-guard raftmgr-address raftmgr-worker raftmgr-proxy raftmgr-container; do
     program=$build/bin/$name
     has "$program" "position independence" 'Type: +DYN' --file-header
     has "$program" "read-only relocations" 'GNU_RELRO' --segments

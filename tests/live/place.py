@@ -417,7 +417,7 @@ class Place:
         for name in ("raftmgrd", "rmctl", "raftmgr-guard", "writer", "disk.so", *modules):
             shutil.copy2(os.path.join(build, "bin", name), directory)
             os.chmod(os.path.join(directory, name), 0o755)
-        for name in ("raftmgr-address", "raftmgr-worker", "raftmgr-container"):
+        for name in ("raftmgr-address", "raftmgr-worker", "raftmgr-container", "raftmgr-proxy"):
             if os.path.exists(os.path.join(build, "bin", name)):  # earlier releases lack it
                 shutil.copy2(os.path.join(build, "bin", name), directory)
                 os.chmod(os.path.join(directory, name), 0o755)

@@ -17,7 +17,8 @@ class Session:
         self.node = node
         self.warned = False     # the last query got a WARNING
         self.pid = None
-        self.socket = socket.socket(self.family)
+        self.key = b""          # for a cancel request
+        self.socket = self.new_socket()
         self.socket.settimeout(timeout_s)
         self.input = self.socket.makefile("rb")
         fields = {"user": user, "database": database, "application_name": name, **more}
@@ -29,6 +30,9 @@ class Session:
         except (OSError, Failure) as error:
             self.close()
             raise Failure(f"no session on {node.name}: {error}") from error
+
+    def new_socket(self):
+        return socket.socket(self.family)
 
     def address(self):
         return self.node.host.path("sockets", f".s.PGSQL.{self.node.pg_port}")
@@ -61,7 +65,7 @@ class Session:
             if kind == b"D":
                 rows.append(columns(body))
             elif kind == b"K":
-                self.pid = struct.unpack_from("!I", body)[0]
+                self.pid, self.key = struct.unpack_from("!I", body)[0], body
             elif kind in (b"E", b"N"):
                 fields = {field[:1]: field[1:].decode(errors="replace") for field in body.split(b"\0")}
                 self.warned |= fields.get(b"V") == "WARNING"

@@ -42,6 +42,7 @@
  *   STALE   a server with the fence module answered without a lease, or after its successor had opened (module.c);
  *           a reader on an open connection missed a commit that a successor had acknowledged (reader.c)
  *   TRUST   an untrusted witness learns a secret, or its command takes effect; an honest one is accused (untrusted.c)
+ *   PROXY   while the newest primary serves, a proxy ends its sessions, keeps those of another, or holds new ones
  *   STATE   two nodes differ after the same entry
  *   FORMAT  a newer format is written before every member can read it (versions.c)
  *   RAFT    the simulator's own small Raft is wrong
@@ -59,7 +60,7 @@
 #define CHECKERS                                                                                                       \
     "G1", "GATE", "G2", "G3", "ALARM", "LAST", "SOUND", "READ", "G4", "G5", "G7", "G8", "G11", "G12", "ROOM", "GEN",   \
         "SEAL", "COPIES", "BACK", "LIVE", "CALM", "ROLL", "ADVICE", "CLAIM", "OUTAGE", "TRUTH", "WAIT", "STALE",       \
-        "TRUST", "REMEDY", "CAUSE", "UNFIT", "STATE", "FORMAT", "RAFT", "CIRCLE"
+        "TRUST", "REMEDY", "CAUSE", "UNFIT", "PROXY", "STATE", "FORMAT", "RAFT", "CIRCLE"
 
 #define THAW_LATE_US 100000            /* after a thaw, PostgreSQL may run for so long before the guard does */
 #define UNDERWAY_BYTES UINT64_C(20000) /* the WAL that a healthy standby has yet to receive */

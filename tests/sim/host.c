@@ -242,6 +242,7 @@ void host_turn(struct host *host)
     int64_t wake_at_us = manager_turn(&host->manager, clock_of(host));
     host->world->check.cranks++;
     check_cranked(host);
+    proxy_hear(host);
     set_timer(host, prepare_stop(host) ? clock_of(host) : wake_at_us);
 }
 

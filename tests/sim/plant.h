@@ -46,6 +46,7 @@
           "a server that ran without a volume starts when that is back")                                               \
     PLANT(BACKUP_PASSES, "backup-keeps-identity", "G7", "a restored backup keeps the identity of its original")        \
     PLANT(FAST_GIVE_UP, "fast-give-up", "READ", "a primary that gives up makes a fast shutdown (R47)")                 \
+    PLANT(PROXY_TAKES_ANY, "proxy-takes-any", "PROXY", "a proxy believes the last daemon that has spoken")             \
     PLANT(EARLY_ACK, "early-ack", "G3", "PostgreSQL acknowledges without waiting")                                     \
     PLANT(FALSE_ALARM, "false-alarm", "ALARM", "a node takes all its WAL beyond a fork for confirmed")                 \
     PLANT(WINNER_FORGETS, "winner-forgets", "G3", "the only standby loses confirmed WAL and its high-water mark")      \

@@ -26,6 +26,7 @@
 #include "planned.h"
 #include "plant.h"
 #include "profile.h"
+#include "proxy.h"
 #include "reader.h"
 #include "rejoin.h"
 #include "server.h"
@@ -160,6 +161,7 @@ struct world {
     struct last_copies last_copies;
     struct tables tables;
     struct unfit unfit;
+    struct proxy_listener proxy;
     uint32_t free_count;
     uint16_t free_slots[SLOTS_MAX];
     struct slot slots[SLOTS_MAX];

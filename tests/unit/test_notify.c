@@ -1,5 +1,5 @@
 /* test_notify.c - a unit with Type=notify counts as started only when this datagram arrives. */
-#include "daemon/notify.h"
+#include "base/notify.h"
 
 #include <stdlib.h>
 #include <sys/socket.h>

@@ -97,7 +97,7 @@ static enum rights_need operations_find_need(const struct cli *cli)
         run_hba_remove, run_member_set, run_member_remove, run_member_new_key, run_member_take_back,
         run_primary_unregister, run_standby_unregister, run_witness_unregister, run_standby_promote, run_standby_follow,
         run_node_rejoin, run_cluster_demote, run_cluster_promote, run_write_off, run_accept_loss, run_slot_forget,
-        run_confirm_backup, run_role_password, NULL,
+        run_confirm_backup, run_role_password, run_proxy_invite, NULL,
     };
     static command_fn *const reading[] = {
         run_report, run_cluster_event, run_config_set, run_config_reset, run_config_import, run_daemon_start,

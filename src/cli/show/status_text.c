@@ -229,6 +229,26 @@ static void print_schedule(const struct status *status, const struct page *page)
     }
 }
 
+static void print_proxies(const struct status *status, const struct page *page)
+{
+    char list[2 * TEXT_SIZE] = "";
+    size_t shown = 0;
+
+    EACH (proxy, status->proxies) {
+        if (strlen(list) > TEXT_SIZE)
+            break;
+        text_add(list, sizeof list, ", ", "%s (%" PRId64 " writing, %" PRId64 " reading%s%s)", proxy->name,
+                 proxy->writing, proxy->reading,
+                 proxy->waiting ? label_of(", %" PRId64 " waiting", proxy->waiting).text : "",
+                 proxy->pgbouncer ? ", with PgBouncer" : "");
+        shown++;
+    }
+    if (shown < status->proxies.count)
+        text_add(list, sizeof list, ", ", "and %zu more", status->proxies.count - shown);
+    if (shown > 0)
+        page_put(page, PAGE_PLAIN, "Proxies: ", "%s", list);
+}
+
 static void print_copies(const struct status *status, const struct page *page)
 {
     EACH (copy, status->copies) {
@@ -544,6 +564,7 @@ void status_text(const struct status *status, bool verbose, const struct page *t
         print_synchronous(status, page);
         print_drained(status, page);
         print_candidates(status, page);
+        print_proxies(status, page);
         print_silence(&status->silence, page);
         print_module(status, page);
         print_drill(status, page);

@@ -119,7 +119,7 @@ static void poolers_take_setting(struct poolers *poolers)
 /* -- the turn ----------------------------------------------------------------------------------------------------- */
 
 /* A switchover with a short time limit does not wait longer for clients than for everything else. */
-static int64_t poolers_pause_ms(const struct poolers *poolers)
+int64_t poolers_pause_ms(const struct poolers *poolers)
 {
     const struct operation *operation = &manager_snapshot(poolers->manager).cluster->operation;
     uint32_t limit_ms = operation->kind == OPERATION_NONE ? RESTART_PAUSE_MS : operation->timeout_ms / 4;

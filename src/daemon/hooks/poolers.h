@@ -23,6 +23,9 @@ struct poolers *poolers_new(uv_loop_t *loop, const struct settings *settings, st
  * wait; 0: none. Returns false while it waits for a PgBouncer to pause them. */
 bool poolers_turn(struct poolers *poolers, uint64_t pause_for, int64_t now_us);
 
+/* How long a stop waits for the transactions of a PgBouncer. */
+int64_t poolers_pause_ms(const struct poolers *poolers);
+
 /* Accepts NULL. */
 void poolers_close(struct poolers *poolers);
 

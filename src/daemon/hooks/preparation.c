@@ -21,6 +21,7 @@ struct preparation {
     uint64_t begun_for; /* operation.at of the switchover for which the command has begun */
     char refusal[TEXT_SIZE];
     struct poolers *poolers;
+    uint64_t hold_for;
 };
 
 static void pre_demote_ended(void *context, const char *problem)
@@ -98,23 +99,29 @@ static uint64_t preparation_restart(const struct node_view *node)
     return stops ? (uint64_t)node->pg.postmaster_started_us : 0;
 }
 
-void preparation_turn(struct preparation *preparation, int64_t now_us)
+struct client_hold preparation_turn(struct preparation *preparation, bool has_proxies, uint64_t held, int64_t now_us)
 {
     struct manager *manager = preparation->manager;
     uint64_t pause_for = preparation_restart(manager_snapshot(manager).node);
     bool asked = manager_snapshot(manager).node->restart == RESTART_PREPARE;
     const char *refusal = NULL;
 
-    manager_await_preparations(manager, preparation->settings->pgbouncer[0] || preparation->settings->pre_demote[0]);
+    manager_await_preparations(manager, has_proxies || preparation->settings->pgbouncer[0] ||
+                                            preparation->settings->pre_demote[0]);
     if (manager_snapshot(manager).prepare_stop) {
         asked = pre_demote_is_over(preparation, &refusal);
         pause_for = asked && !refusal ? manager_snapshot(manager).cluster->operation.at : 0;
     }
     bool paused = poolers_turn(preparation->poolers, pause_for, now_us);
-    if (!asked || !paused)
-        return;
-    manager_prepared(manager, refusal, now_us);
-    crank_wake(preparation->crank);
+    if (asked && paused && (!has_proxies || pause_for == 0 || held == pause_for)) {
+        manager_prepared(manager, refusal, now_us);
+        crank_wake(preparation->crank);
+    }
+    /* The hold outlasts the preparation: the server still accepts connections until its stop has begun. */
+    const struct operation *operation = &manager_snapshot(manager).cluster->operation;
+    if (pause_for != 0 || operation->kind != OPERATION_SWITCHOVER || operation->at != preparation->hold_for)
+        preparation->hold_for = pause_for;
+    return (struct client_hold){ preparation->hold_for, (uint32_t)poolers_pause_ms(preparation->poolers) };
 }
 
 void preparation_close(struct preparation *preparation)

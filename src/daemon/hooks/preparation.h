@@ -14,8 +14,14 @@ struct preparation;
 struct preparation *preparation_new(uv_loop_t *loop, const struct settings *settings, struct manager *manager,
                                     struct crank *crank);
 
-/* Call after every turn of the manager. */
-void preparation_turn(struct preparation *preparation, int64_t now_us);
+/* What the proxies are to do. */
+struct client_hold {
+    uint64_t stop;     /* a number of the stop for which new connections wait; 0: none */
+    uint32_t pause_ms; /* the time for the transactions of a PgBouncer */
+};
+
+/* Call after every turn of the manager. With proxies, the server stops only when `held` is the number of that stop. */
+struct client_hold preparation_turn(struct preparation *preparation, bool has_proxies, uint64_t held, int64_t now_us);
 
 /* Accepts NULL. */
 void preparation_close(struct preparation *preparation);

@@ -1,0 +1,104 @@
+/* tls_proxy.c - see tls_proxy.h. */
+#include "net/tls_proxy.h"
+
+#include "net/tls_key.h"
+
+#include <openssl/err.h>
+
+#define PROXY_PROTOCOL "\x0fraftmgr-proxy/1" /* with its length, as in ALPN */
+
+static int tls_proxy_read_greeting(SSL *ssl, int *ret_alert, void *ctx)
+{
+    const unsigned char *offered = NULL;
+    size_t length = 0;
+
+    (void)ctx;
+    *ret_alert = SSL_AD_INTERNAL_ERROR;
+    if (!SSL_client_hello_get0_ext(ssl, TLSEXT_TYPE_application_layer_protocol_negotiation, &offered, &length) ||
+        !memmem(offered, length, PROXY_PROTOCOL, strlen(PROXY_PROTOCOL)))
+        return SSL_CLIENT_HELLO_SUCCESS;
+    SSL_set_verify(ssl, SSL_VERIFY_NONE, NULL);
+    /* An outdated revocation list is an error here, and the chain is whole nevertheless. */
+    (void)SSL_build_cert_chain(ssl, SSL_BUILD_CHAIN_FLAG_UNTRUSTED | SSL_BUILD_CHAIN_FLAG_IGNORE_ERROR |
+                                        SSL_BUILD_CHAIN_FLAG_CLEAR_ERROR);
+    return SSL_CLIENT_HELLO_SUCCESS;
+}
+
+void tls_proxy_prepare_acceptor(SSL_CTX *acceptor)
+{
+    SSL_CTX_set_client_hello_cb(acceptor, tls_proxy_read_greeting, NULL);
+}
+
+bool tls_is_anonymous(const SSL *ssl)
+{
+    return SSL_get_verify_mode(ssl) == SSL_VERIFY_NONE;
+}
+
+static bool tls_proxy_digest(const X509 *authority, struct key *ret_digest)
+{
+    return authority && X509_pubkey_digest(authority, EVP_sha256(), ret_digest->bytes, NULL) == 1;
+}
+
+/* Finds the authority of the store in which the certificate's chain ends. False: the chain is not valid. */
+static bool tls_proxy_verify(X509_STORE *store, X509 *certificate, STACK_OF(X509) * between, struct key *ret_digest)
+{
+    X509_STORE_CTX *check = X509_STORE_CTX_new();
+    bool valid = check && X509_STORE_CTX_init(check, store, certificate, between) && X509_verify_cert(check) > 0;
+
+    if (valid) {
+        STACK_OF(X509) *chain = X509_STORE_CTX_get0_chain(check);
+        valid = tls_proxy_digest(sk_X509_value(chain, sk_X509_num(chain) - 1), ret_digest);
+    }
+    X509_STORE_CTX_free(check);
+    ERR_clear_error();
+    return valid;
+}
+
+uint32_t tls_proxy_list_authorities(SSL_CTX *acceptor, struct key *ret_digests, uint32_t max)
+{
+    X509_STORE *store = SSL_CTX_get_cert_store(acceptor);
+    STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(store);
+    STACK_OF(X509) *between = NULL;
+
+    (void)SSL_CTX_get0_chain_certs(acceptor, &between);
+    uint32_t count = tls_proxy_verify(store, SSL_CTX_get0_certificate(acceptor), between, &ret_digests[0]);
+    for (int i = 0; i < sk_X509_OBJECT_num(objects) && count < max; i++)
+        if (tls_proxy_digest(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i)), &ret_digests[count]) &&
+            (count == 0 || !key_is(&ret_digests[count], &ret_digests[0])))
+            count++;
+    return count;
+}
+
+/* The owner of the network judges after the handshake. */
+static int tls_proxy_take_any(X509_STORE_CTX *check, void *ctx)
+{
+    (void)check;
+    (void)ctx;
+    return 1;
+}
+
+void tls_proxy_prepare_dialler(SSL_CTX *dialler)
+{
+    SSL_CTX_set_cert_verify_callback(dialler, tls_proxy_take_any, NULL);
+    (void)SSL_CTX_set_mode(dialler, SSL_MODE_NO_AUTO_CHAIN);
+}
+
+bool tls_proxy_offer(SSL *ssl)
+{
+    static const unsigned char both[] = TLS_KEY_PROTOCOL PROXY_PROTOCOL;
+
+    return SSL_set_alpn_protos(ssl, both, sizeof both - 1) == 0;
+}
+
+bool tls_proxy_find_authority(SSL *ssl, struct key_proof *ret_proof)
+{
+    STACK_OF(X509) *chain = SSL_get_peer_cert_chain(ssl);
+    X509 *last = chain ? sk_X509_value(chain, sk_X509_num(chain) - 1) : NULL;
+    X509_STORE *store = X509_STORE_new();
+    const bool valid = last && store && X509_STORE_add_cert(store, last) &&
+                       tls_proxy_verify(store, SSL_get0_peer_certificate(ssl), chain, &ret_proof->authority);
+
+    X509_STORE_free(store);
+    ret_proof->certificate = valid ? SSL_get0_peer_certificate(ssl) : NULL;
+    return valid;
+}
