@@ -56,7 +56,7 @@ int proxy_users_copy(const char *from, const char *to, bool *ret_changed, struct
         return -(int)err->code;
     if (proxy_users_tidy((const char *)given.bytes, &tidy, err) < 0)
         return err_wrap(err, "could not use '%s' as PgBouncer's list of users", from);
-    if (file_read(to, &former, NULL) == 0 && former.length == tidy.length &&
+    if (file_read(to, &former, NULL) == 0 && tidy.length > 0 && former.length == tidy.length &&
         memcmp(former.bytes, tidy.bytes, tidy.length) == 0)
         return 0;
     *ret_changed = true;

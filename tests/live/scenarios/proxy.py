@@ -222,8 +222,9 @@ def proxy_on_a_node(trial):
     for host in (*(node.host for node in trial.cluster.nodes), trial.cluster.client):
         host.use_hosts_file(f"{'127.0.1.1' if host is primary.host else primary.host.address} first\n")
     for node in trial.cluster.others(primary):
-        node.stop_daemon()
-        node.start_daemon()
+        node.host.kill()
+        node.boot()
+        trial.cluster.wait_settled()
     primary.configure(conninfo=primary.conninfo.replace(primary.host.address, "first"))
     primary.stop_daemon()
     primary.start_daemon()

@@ -58,7 +58,7 @@ def proxy_learns_members(stage, _note):
         cluster.wait_settled()
         proxy.wait_reads_at(second, third)
 
-        first.rmctl("member", "remove", second.name, "--force", timeout_s=REGISTER_S)
+        first.rmctl("member", "remove", second.name, timeout_s=REGISTER_S)
         cluster.nodes.remove(second)
         proxy.wait_reads_at(third)
         hold("the session is open", kept.is_open())
