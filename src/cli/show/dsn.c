@@ -313,7 +313,7 @@ static const struct dsn_driver {
 } dsn_drivers[] = {
     { "libpq", NULL,
       "a client on Windows or macOS ignores tcp_user_timeout, and waits longer for a lost host: limit each statement "
-      "there" },
+      "there. Ruby's pg 1.4 and psycopg 3.1 do not pass a silent host over, and need \"rmctl proxy\"" },
     { "jdbc", dsn_put_jdbc,
       "add &socketTimeout=SECONDS, longer than your longest statement. Otherwise a session can wait two hours for a "
       "lost host, also behind a virtual IP, and despite setQueryTimeout()" },
@@ -322,13 +322,14 @@ static const struct dsn_driver {
       "over" },
     { "asyncpg", dsn_put_uri,
       "it needs asyncpg 0.29. Pass command_timeout to connect(). The driver does not pass a silent host over: try "
-      "each one by connect(DSN, host=HOST, port=PORT, timeout=2), or use a virtual address, PgBouncer or HAProxy" },
+      "each one by connect(DSN, host=HOST, port=PORT, timeout=2), or use \"rmctl proxy\"" },
     { "npgsql", dsn_put_npgsql,
       "add ;Command Timeout=SECONDS, if your statements are much shorter than 30 s. Timeout also limits the wait for a "
       "free connection of the pool, which is 15 s by default: raise it, or Maximum Pool Size, if the pool runs full" },
     { "node-postgres", NULL,
       "pass it to connect() of pg-native, or to pg.native as nativeConnectionString, which pg 8.8 does not know. "
-      "Without pg-native the driver knows one host alone: use a virtual address, PgBouncer or HAProxy, and print the "
+      "Without pg-native the driver knows one host alone: use \"rmctl proxy\", or a load balancer, for which you print "
+      "the "
       "string with --host and --uri. It then ignores the string's timeouts, and can wait forever for a lost host, so "
       "set keepAlive: true, keepAliveInitialDelayMillis: 1000, connectionTimeoutMillis: 10000. Also set query_timeout, "
       "in milliseconds and longer than your longest statement" },

@@ -87,7 +87,7 @@ def dsn(trial, *words):
 
 def address_example(number, address):
     """An example of the manual's section on the virtual IP, with the names of the test."""
-    return manual.with_places(manual.blocks("Virtual IP", "clients.md")[number][0],
+    return manual.with_places(manual.blocks("Virtual IP", "reference/routes.md")[number][0],
                               {"10.0.0.100": address, "app": "writer", "shop": "app"})
 
 

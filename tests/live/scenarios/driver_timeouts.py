@@ -1,4 +1,4 @@
-"""The options of "Driver timeouts" in docs/applications.md, with sessions that wait for a result when their host fails.
+"""The options of "Driver timeouts" in docs/reference/routes.md, with sessions that wait for a result when their host fails.
 
 A client that is sending gets a reset from the new host of a virtual IP, so only a waiting one shows whether an option is
 needed.
@@ -26,7 +26,7 @@ WAITING = """SELECT count(*) FROM pg_stat_activity
 
 def advised(driver):
     """The quoted parts of the driver's row in the manual."""
-    row = re.search(rf"^\| {driver} \|.*", manual.section("applications.md", "Driver timeouts"), re.M)[0]
+    row = re.search(rf"^\| {driver} \|.*", manual.section("reference/routes.md", "Driver timeouts"), re.M)[0]
     return re.findall(r"`(.*?)`", row.replace("60", str(QUERY_LIMIT_S)))
 
 
