@@ -1,7 +1,6 @@
 /* calls.c - see calls.h. */
 #include "proxy/calls.h"
 
-#include "base/crc.h"
 #include "base/log.h"
 #include "net/net_trust.h"
 #include "net/sign.h"
@@ -52,6 +51,7 @@ static void calls_fill_sight(struct calls *calls)
             }
             heard = true;
         }
+        node.heard = heard;
         node.silent = node.silent && !heard;
         sight->nodes[i] = node;
     }
@@ -169,16 +169,17 @@ static void call_take_news(struct net_link *link, const uint8_t *bytes, size_t l
 {
     static const struct err damaged = { .code = ERR_CORRUPT, .text = "its news are damaged" };
     struct call *call = link->owner;
-    const uint32_t sum = crc_of(bytes, length);
+    const uint32_t sum = proxy_news_sum(bytes, length);
     struct proxy_news news;
 
-    if (call->heard && sum == call->news_sum) /* a heartbeat */
-        return;
     if (!proxy_news_decode(bytes, length, &news)) {
         net_link_close(link);
         call_end(link, &damaged, true);
         return;
     }
+    servers_note_lease(call->calls->servers, &news);
+    if (call->heard && sum == call->news_sum) /* a heartbeat */
+        return;
     if (!call->heard)
         log_line(LOG_INFO, "proxy.link_up", "address=%s node=%" PRId32, call->address, news.teller);
     call->news = news;

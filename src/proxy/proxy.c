@@ -118,6 +118,7 @@ static void proxy_turn(struct proxy *proxy)
     const struct proxy_claim *hold = proxy_route_hold(sight);
 
     servers_turn(&proxy->servers);
+    (void)servers_look(&proxy->servers);
     sight->draining = pooler_turn(&proxy->pooler, hold);
     const bool opening = relay_turn(&proxy->relay);
     proxy_send_report(proxy, hold);

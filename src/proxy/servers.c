@@ -39,6 +39,14 @@ void servers_take(struct servers *servers, const struct proxy_map *map)
     servers_turn(servers);
 }
 
+void servers_note_lease(struct servers *servers, const struct proxy_news *news)
+{
+    struct server *server = news->teller > 0 ? servers_find(servers, news->teller) : NULL;
+
+    if (server && news->claim.writes == PROXY_WRITES_OPEN)
+        server->lease_end_ms = news->lease_ms == 0 ? 0 : uv_now(servers->loop) + news->lease_ms;
+}
+
 void servers_turn(struct servers *servers)
 {
     for (struct server *server = servers->rows; server < servers->rows + MEMBERS_MAX; server++)
@@ -59,6 +67,8 @@ const struct proxy_sight *servers_look(struct servers *servers)
 
     for (uint32_t i = 0; i < sight->map.member_count; i++) {
         struct server *server = servers_find(servers, sight->map.members[i].node_id);
+        const bool lapsed = server->lease_end_ms != 0 && uv_now(servers->loop) > server->lease_end_ms;
+        sight->nodes[i].lapsed_ms = lapsed ? uv_now(servers->loop) - server->lease_end_ms : 0;
         sight->nodes[i].readers = server->readers;
         sight->nodes[i].connectable = uv_now(servers->loop) >= server->resting_ms && servers_list(server).count > 0;
     }

@@ -12,6 +12,7 @@ struct server {
     uint32_t failures;   /* of connections: each one moves on to the next address */
     uint64_t resting_ms; /* after a failure, no connection is tried before this time, and then only one */
     uint32_t readers;
+    uint64_t lease_end_ms; /* as it has last said while it served; 0: that has no end, or is not known */
 };
 
 struct servers {
@@ -25,9 +26,10 @@ struct servers {
 void servers_take(struct servers *servers, const struct proxy_map *map);
 /* NULL: the map has no such member. */
 struct server *servers_find(struct servers *servers, int32_t node_id);
+void servers_note_lease(struct servers *servers, const struct proxy_news *news);
 /* Looks the names up that are due. */
 void servers_turn(struct servers *servers);
-/* The sight, with `connectable` and `readers` as they are now. */
+/* The sight, with `connectable`, `lapsed_ms` and `readers` as they are now. */
 const struct proxy_sight *servers_look(struct servers *servers);
 
 /* The address for the next connection to this connectable server. The caller then reports one of the next two. */

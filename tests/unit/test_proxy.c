@@ -73,6 +73,23 @@ static void writes_wait_only_for_a_known_reason(void)
     CU_ASSERT_EQUAL(proxy_route_write(&sight), 0);
 }
 
+static void writes_wait_after_the_lease(void)
+{
+    begin();
+    sight.nodes[0].lapsed_ms = 1;
+    sight.nodes[1].heard = sight.nodes[2].heard = true;
+    CU_ASSERT_EQUAL(proxy_route_write(&sight), 1); /* its heartbeat is rarer than its renewals */
+    sight.nodes[0].claim = (struct proxy_claim){ 0 };
+    CU_ASSERT_EQUAL(proxy_route_write(&sight), 0);
+    sight.nodes[0].lapsed_ms = 3000;
+    sight.nodes[1].claim.lost[sight.nodes[1].claim.lost_count++] = 1;
+    CU_ASSERT_EQUAL(proxy_route_write(&sight), 1); /* node 3 hears it */
+    sight.nodes[2].heard = false;
+    CU_ASSERT_EQUAL(proxy_route_write(&sight), 0);
+    sight.nodes[1] = (struct proxy_node){ 0 };
+    CU_ASSERT_EQUAL(proxy_route_write(&sight), 1);
+}
+
 static void only_a_successor_ends_sessions(void)
 {
     begin();
@@ -279,6 +296,7 @@ static void users_as_people_save_them(void)
 static const struct unit_test tests[] = {
     { "it takes the highest token of its own cluster", takes_the_highest_token },
     { "writes wait only for a known reason", writes_wait_only_for_a_known_reason },
+    { "writes wait after the lease of a primary whose daemon is gone", writes_wait_after_the_lease },
     { "only a successor ends the primary's sessions", only_a_successor_ends_sessions },
     { "a standby loses its sessions if it is barred, lost or removed", a_standby_loses_its_sessions },
     { "reads are spread, and go to the primary last", reads_are_spread },

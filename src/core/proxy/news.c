@@ -1,6 +1,8 @@
 /* news.c - see news.h. */
 #include "core/proxy/news.h"
 
+#include "base/crc.h"
+
 const struct proxy_member *proxy_map_member(const struct proxy_map *map, int32_t node_id)
 {
     for (uint32_t i = 0; i < map->member_count; i++)
@@ -77,6 +79,7 @@ void proxy_news_encode(const struct proxy_news *news, struct buf *to)
 {
     const struct proxy_claim *claim = &news->claim;
 
+    buf_put_u32(to, news->lease_ms);
     buf_put_u32(to, (uint32_t)news->teller);
     buf_put_u8(to, (uint8_t)claim->writes);
     buf_put_u8(to, (uint8_t)claim->reads);
@@ -88,12 +91,18 @@ void proxy_news_encode(const struct proxy_news *news, struct buf *to)
     proxy_map_encode(&news->map, to);
 }
 
+uint32_t proxy_news_sum(const uint8_t *bytes, size_t length)
+{
+    return length < sizeof(uint32_t) ? 0 : crc_of(bytes + sizeof(uint32_t), length - sizeof(uint32_t));
+}
+
 bool proxy_news_decode(const uint8_t *bytes, size_t length, struct proxy_news *ret_news)
 {
     struct cursor from = cursor_of(bytes, length);
     struct proxy_claim *claim = &ret_news->claim;
 
     *claim = (struct proxy_claim){ 0 };
+    ret_news->lease_ms = cursor_u32(&from);
     ret_news->teller = (int32_t)cursor_u32(&from);
     claim->writes = (enum proxy_writes)news_read_up_to(&from, PROXY_WRITES_CLOSED);
     claim->reads = (enum proxy_reads)news_read_up_to(&from, PROXY_READS_BARRED);

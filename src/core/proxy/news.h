@@ -67,6 +67,8 @@ struct proxy_claim {
 };
 
 struct proxy_news {
+    uint32_t
+        lease_ms; /* the rest of a serving primary's lease; 0: it needs none. News that differ only here are the same */
     int32_t teller;
     struct proxy_claim claim;
     struct proxy_map map;
@@ -96,6 +98,8 @@ bool proxy_map_takes(const struct proxy_map *map, const struct proxy_map *other)
 void proxy_map_encode(const struct proxy_map *map, struct buf *to);
 bool proxy_map_decode(struct cursor *from, struct proxy_map *ret_map);
 void proxy_news_encode(const struct proxy_news *news, struct buf *to);
+/* A checksum of encoded news, which is equal for the same ones. */
+uint32_t proxy_news_sum(const uint8_t *bytes, size_t length);
 bool proxy_news_decode(const uint8_t *bytes, size_t length, struct proxy_news *ret_news);
 void proxy_report_encode(const struct proxy_report *report, struct buf *to);
 bool proxy_report_decode(const uint8_t *bytes, size_t length, struct proxy_report *ret_report);

@@ -1,6 +1,7 @@
 /* route.c - see route.h. */
 #include "core/proxy/route.h"
 
+#define DOUBT_MS 3000
 #define UNEVEN_MAX 1 /* so many sessions more than the emptiest standby, and the awaited one is still preferred */
 
 static const struct proxy_node *route_node(const struct proxy_sight *sight, int32_t node_id)
@@ -8,6 +9,31 @@ static const struct proxy_node *route_node(const struct proxy_sight *sight, int3
     const struct proxy_member *member = proxy_map_member(&sight->map, node_id);
 
     return member ? &sight->nodes[member - sight->map.members] : NULL;
+}
+
+static uint32_t route_count_missing(const struct proxy_sight *sight, int32_t node_id)
+{
+    uint32_t count = 0;
+
+    for (const struct proxy_node *node = sight->nodes; node < sight->nodes + sight->map.member_count; node++)
+        for (uint32_t i = 0; i < node->claim.lost_count; i++)
+            count += node->claim.lost[i] == node_id;
+    return count;
+}
+
+/*
+ * A server refuses logins when its daemon has not renewed the lease. But perhaps only this proxy cannot reach that
+ * daemon. So after a while the other members must miss it too, and without any of them the server is tried.
+ */
+static bool route_has_lapsed(const struct proxy_sight *sight, const struct proxy_node *primary)
+{
+    uint32_t others = 0;
+
+    if (primary->claim.writes != PROXY_WRITES_UNKNOWN || primary->lapsed_ms == 0)
+        return false;
+    for (const struct proxy_node *node = sight->nodes; node < sight->nodes + sight->map.member_count; node++)
+        others += node != primary && node->heard;
+    return others > 0 && (primary->lapsed_ms < DOUBT_MS || route_count_missing(sight, sight->map.primary) >= others);
 }
 
 const struct proxy_claim *proxy_route_hold(const struct proxy_sight *sight)
@@ -21,7 +47,8 @@ int32_t proxy_route_serving(const struct proxy_sight *sight)
 {
     const struct proxy_node *primary = route_node(sight, sight->map.primary);
 
-    if (!primary || sight->map.phase != PROXY_ACTIVE || primary->claim.writes == PROXY_WRITES_CLOSED)
+    if (!primary || sight->map.phase != PROXY_ACTIVE || primary->claim.writes == PROXY_WRITES_CLOSED ||
+        route_has_lapsed(sight, primary))
         return 0;
     return primary->claim.hold == 0 || sight->draining ? sight->map.primary : 0;
 }
@@ -78,22 +105,13 @@ bool proxy_route_stands(const struct proxy_sight *sight, struct proxy_choice cho
     return node && !node->silent;
 }
 
-static bool route_is_missed(const struct proxy_sight *sight, int32_t node_id)
-{
-    for (const struct proxy_node *node = sight->nodes; node < sight->nodes + sight->map.member_count; node++)
-        for (uint32_t i = 0; i < node->claim.lost_count; i++)
-            if (node->claim.lost[i] == node_id)
-                return true;
-    return false;
-}
-
 bool proxy_route_is_sound(const struct proxy_sight *sight)
 {
     const int32_t primary = proxy_route_write(sight);
 
     if (primary == 0)
         return sight->map.phase == PROXY_FOLLOWING;
-    return route_node(sight, primary)->claim.writes == PROXY_WRITES_OPEN || !route_is_missed(sight, primary);
+    return route_node(sight, primary)->claim.writes == PROXY_WRITES_OPEN || route_count_missing(sight, primary) == 0;
 }
 
 /* A fenced primary may be elected again, and its sessions then go on. So only a successor ends them. */
@@ -105,7 +123,8 @@ bool proxy_route_ends(const struct proxy_sight *sight, struct proxy_choice choic
         return false;
     if (choice.as_primary || choice.node_id == sight->map.primary)
         return choice.node_id != sight->map.primary;
-    return !node || node->claim.reads == PROXY_READS_BARRED || (node->silent && route_is_missed(sight, choice.node_id));
+    return !node || node->claim.reads == PROXY_READS_BARRED ||
+           (node->silent && route_count_missing(sight, choice.node_id) > 0);
 }
 
 static bool route_believes_certificate(const struct proxy_map *map, const struct key_proof *proof,

@@ -13,9 +13,11 @@
 /* What a proxy knows of one member besides the map. */
 struct proxy_node {
     struct proxy_claim claim; /* all zero while its daemon is not heard */
-    bool silent;              /* its host neither accepts nor refuses a link */
-    bool connectable;         /* the address of its server is known, and a connection may be tried now */
-    uint32_t readers;         /* sessions of the address for reads */
+    uint64_t lapsed_ms;       /* since the end of the last lease that it has told; 0: that lasts, or there is none */
+    bool heard;
+    bool silent;      /* its host neither accepts nor refuses a link */
+    bool connectable; /* the address of its server is known, and a connection may be tried now */
+    uint32_t readers; /* sessions of the address for reads */
 };
 
 struct proxy_sight {

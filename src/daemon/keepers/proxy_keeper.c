@@ -2,7 +2,6 @@
 #include "daemon/keepers/proxy_keeper.h"
 
 #include "base/clock.h"
-#include "base/crc.h"
 #include "core/proxy/hold.h"
 #include "daemon/common/event_log.h"
 #include "http/checks.h"
@@ -135,8 +134,10 @@ static void proxy_keeper_update(struct proxy_keeper *keeper, int64_t now_us)
     const struct manager_snapshot now = manager_snapshot(keeper->control->manager);
     const uint64_t state = now.cluster->version << 8 | (uint64_t)now.node->pg.state << 1 | now.node->pg.stopping;
     struct proxy_news *news = &keeper->news;
+    const int64_t lease_ms = (now.node->lease.end_us - now_us) / 1000;
 
     news->teller = now.node->node_id;
+    news->lease_ms = now.cluster->pause != PAUSE_OFF ? 0 : lease_ms > 0 ? (uint32_t)lease_ms : 1;
     proxy_view_claim(keeper->control->manager, now_us, &news->claim);
     if (state == keeper->checked_for && now_us - keeper->checked_at_us < CHECK_EVERY_US)
         return;
@@ -152,7 +153,7 @@ static void proxy_keeper_tell(struct proxy_keeper *keeper, int64_t now_us)
 
     proxy_news_encode(&keeper->news, &bytes);
     assert(!bytes.failed);
-    const uint32_t sum = crc_of(bytes.bytes, bytes.length);
+    const uint32_t sum = proxy_news_sum(bytes.bytes, bytes.length);
     if (sum == keeper->told_sum && keeper->told_at_us != 0 && now_us - keeper->told_at_us < TELL_EVERY_US)
         return;
     keeper->told_sum = sum;

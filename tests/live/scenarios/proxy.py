@@ -11,7 +11,7 @@ from checks import expect, failed, hold, wait_says
 from helpers.poolers import PROGRAM as PGBOUNCER
 from helpers.proxy import POOLED_PORT, READ_PORT, READY_S, Proxy, Requests, Through, later
 from helpers.routes import HTTP_PORT, get
-from injectors import lose_host
+from injectors import filter_between, lose_host
 from shell import Failure, now_us, read_file, stays, wait_for, write_file
 from trial import FAILOVER_S, scenario
 
@@ -120,6 +120,23 @@ def proxy_keeps_sessions(trial):
 
 
 @scenario(root=True)
+def proxy_daemon_returns(trial):
+    """While the primary's daemon is away beyond the lease, requests wait. A firewall before that daemon holds none for long."""
+    primary = trial.primary
+    with Proxy(trial.cluster).wait_ready() as proxy, Requests(proxy) as requests:
+        trial.fault(now_us())
+        primary.stop_daemon(signal.SIGKILL)
+        trial.fenced(primary)
+        primary.start_daemon()
+        requests.go_on()
+        filter_between(primary.host, [trial.cluster.client], f"tcp dport {primary.peer_port} reject with tcp reset")
+        trial.silence(5)
+        requests.go_on()
+        hold(f"no request fails: {requests.errors}", not requests.errors)
+    trial.no_failover()
+
+
+@scenario(root=True)
 def proxy_without_primary(trial):
     """Without a majority a new connection waits up to the limit, and the proxy is not ready. A longer wait is served."""
     cluster = trial.cluster
@@ -210,7 +227,7 @@ def proxy_passes_bytes(trial):
         further.result(READY_S)
 
 
-@scenario(root=True, fresh=True)
+@scenario(root=True, fresh=True, bare="only its nodes know the name of the first one")
 def proxy_on_a_node(trial):
     """A remote client does not come from loopback if the server's name means that on the proxy's host. A local one may."""
     primary = trial.primary
