@@ -35,7 +35,7 @@ static void calls_fill_sight(struct calls *calls)
 
     for (uint32_t i = 0; i < sight->map.member_count; i++) {
         const struct proxy_member *member = &sight->map.members[i];
-        struct proxy_target *target = &servers_find(calls->servers, member->node_id)->target;
+        struct proxy_target *target = &servers_row(calls->servers, member->node_id)->target;
         struct proxy_node node = { 0 };
         bool heard = false;
         for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
@@ -135,7 +135,7 @@ static void calls_note_foreign(struct calls *calls, const struct call *call)
     const struct proxy_map *map = &calls->servers->sight.map;
 
     for (const struct proxy_member *member = map->members; member < map->members + map->member_count; member++) {
-        struct proxy_target *target = &servers_find(calls->servers, member->node_id)->target;
+        struct proxy_target *target = &servers_row(calls->servers, member->node_id)->target;
         if (proxy_ip_is(&target->proven, &call->dialled) && strcmp(member->address, call->address) == 0)
             target->proven = (struct proxy_ip){ 0 };
         target->foreign = target->foreign || strcmp(member->address, call->address) == 0;

@@ -19,7 +19,7 @@ static uint64_t relay_now(const struct relay *relay)
 
 static struct server *relay_server(const struct session *session)
 {
-    return session->server ? servers_find(session->relay->servers, session->choice.node_id) : NULL;
+    return session->server ? servers_row(session->relay->servers, session->choice.node_id) : NULL;
 }
 
 static void relay_uncount(const struct session *session)
@@ -109,7 +109,7 @@ static void relay_send(struct session *session)
         relay_close(session);
     if (choice.node_id == 0)
         return;
-    struct server *server = servers_find(relay->servers, choice.node_id);
+    struct server *server = servers_row(relay->servers, choice.node_id);
     const struct proxy_ip listed = servers_begin(relay->servers, server);
     const struct proxy_ip ip = sockets_guard_loopback(session->client->fd, &listed);
     if (ip.length == 0) {

@@ -4,7 +4,7 @@
 #define REST_MS 20
 #define TRIAL_MS 250 /* a connection that takes longer does not keep the next one from being tried */
 
-struct server *servers_find(struct servers *servers, int32_t node_id)
+struct server *servers_row(struct servers *servers, int32_t node_id)
 {
     for (struct server *server = servers->rows; server < servers->rows + MEMBERS_MAX; server++)
         if (server->node_id == node_id)
@@ -28,8 +28,8 @@ void servers_take(struct servers *servers, const struct proxy_map *map)
     }
     servers->sight.map = *map;
     for (const struct proxy_member *member = map->members; member < map->members + map->member_count; member++) {
-        struct server *known = servers_find(servers, member->node_id);
-        struct server *server = known ? known : servers_find(servers, 0);
+        struct server *known = servers_row(servers, member->node_id);
+        struct server *server = known ? known : servers_row(servers, 0);
         struct address daemon = { 0 };
         server->node_id = member->node_id;
         place_set(&server->place, member->server);
@@ -41,7 +41,7 @@ void servers_take(struct servers *servers, const struct proxy_map *map)
 
 void servers_note_lease(struct servers *servers, const struct proxy_news *news)
 {
-    struct server *server = news->teller > 0 ? servers_find(servers, news->teller) : NULL;
+    struct server *server = news->teller > 0 ? servers_row(servers, news->teller) : NULL;
 
     if (server && news->claim.writes == PROXY_WRITES_OPEN)
         server->lease_end_ms = news->lease_ms == 0 ? 0 : uv_now(servers->loop) + news->lease_ms;
@@ -66,7 +66,7 @@ const struct proxy_sight *servers_look(struct servers *servers)
     struct proxy_sight *sight = &servers->sight;
 
     for (uint32_t i = 0; i < sight->map.member_count; i++) {
-        struct server *server = servers_find(servers, sight->map.members[i].node_id);
+        struct server *server = servers_row(servers, sight->map.members[i].node_id);
         const bool lapsed = server->lease_end_ms != 0 && uv_now(servers->loop) > server->lease_end_ms;
         sight->nodes[i].lapsed_ms = lapsed ? uv_now(servers->loop) - server->lease_end_ms : 0;
         sight->nodes[i].readers = server->readers;

@@ -25,7 +25,7 @@ struct servers {
 /* Takes a map. What is known of the members that stay is kept. */
 void servers_take(struct servers *servers, const struct proxy_map *map);
 /* NULL: the map has no such member. */
-struct server *servers_find(struct servers *servers, int32_t node_id);
+struct server *servers_row(struct servers *servers, int32_t node_id);
 void servers_note_lease(struct servers *servers, const struct proxy_news *news);
 /* Looks the names up that are due. */
 void servers_turn(struct servers *servers);
