@@ -6,6 +6,7 @@
 
 #include "control_leads.h"
 #include "core/server/server_details.h"
+#include "view/proxy_view.h"
 
 static struct reply_key {
     const char *part;
@@ -79,6 +80,14 @@ static const struct server_details *details_with_a_slot(void *ctx, bool with_siz
     return &details;
 }
 
+static void facts_with_a_proxy(void *ctx, int64_t now_us, struct status_facts *ret_facts)
+{
+    static const struct proxy_guest proxies[PROXIES_MAX] = { { .report = { .instance = 1, .name = "app1" } } };
+
+    served_facts(ctx, now_us, ret_facts);
+    ret_facts->proxies = proxies;
+}
+
 static void the_daemon_writes_each_key(void)
 {
     open_leads();
@@ -86,6 +95,7 @@ static void the_daemon_writes_each_key(void)
     served.settings.node_kind = NODE_DATA;
     served.pg_status.state = PG_PRIMARY;
     served.control.server_details = details_with_a_slot;
+    served.control.facts = facts_with_a_proxy;
     for (uint32_t i = 0; i < MEMBERS_MAX; i++)
         served.manager.peers[i].report.wal =
             (struct wal_report){ .slot_count = 1, .slots = { { .name = "two", .logical = true } } };
