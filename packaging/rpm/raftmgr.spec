@@ -134,7 +134,7 @@ fi
 %preun -f build/preun
 [ "$1" -eq 0 ] || exit 0
 stop_units() {
-    [ ! -d /run/systemd/system ] || systemctl stop %{units} || :
+    [ ! -d /run/systemd/system ] || systemctl stop 'raftmgr-pgbouncer@*.service' %{units} || :
     systemctl --quiet --no-reload disable raftmgrd.service || :
     rm -f /etc/systemd/system/timers.target.wants/raftmgr-drill*.timer
 }

@@ -210,8 +210,10 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
-            hold = preparation_turn(daemon->preparation, daemon->proxy_keeper.count > 0, daemon->proxy_keeper.held,
-                                    now_us);
+            const struct proxy_keeper *proxies = &daemon->proxy_keeper;
+            hold = preparation_turn(
+                daemon->preparation,
+                (struct client_holders){ proxies->count > 0, proxy_keeper_has_pooler(proxies), proxies->held }, now_us);
         } else {
             (void)disk_trial_turn(&daemon->data_keeper.disks, &daemon->settings, daemon->manager, false, now_us);
         }

@@ -102,7 +102,8 @@ static void net_end_old_identity(struct net *net)
 
     for (struct conn *conn = net->conns; conn; conn = next) {
         next = conn->next;
-        if (conn->phase == CONN_UP && conn->kind != NET_REQUEST && (conn->kind != NET_PEER || conn->inbound))
+        if (conn->phase == CONN_UP && conn->kind != NET_REQUEST &&
+            (conn->inbound || conn->kind == NET_RAFT || conn->kind == NET_RELAY))
             conn_close(conn, ERR_STALE, "the identity of this node has changed");
     }
 }

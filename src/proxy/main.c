@@ -143,6 +143,8 @@ int main(int argc, char **argv)
         signals_block(SIG_BLOCK);
         failed = serve(&err);
     }
+    /* The sessions of the last run would hang in systemd's store until the mistake is corrected. */
+    (void)notify_send("FDSTOREREMOVE=1\n" STORE_NAME, -1);
     utf8_make_printable(err.text, "");
     (void)fprintf(stderr, "raftmgr-proxy: %s\n", err.text);
     return failed ? err_exit_status(err.code) : 0;

@@ -10,7 +10,7 @@ static struct preparation *preparation;
 
 static void take_turn(void)
 {
-    (void)preparation_turn(preparation, false, 0, NOW_US);
+    (void)preparation_turn(preparation, (struct client_holders){ 0 }, NOW_US);
 }
 
 /* B is the primary, and a switchover to C is about to stop its server. */

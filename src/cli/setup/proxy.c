@@ -32,6 +32,7 @@ struct proxy_plan {
     const char *word;
     struct proxy_map map;
     struct label write, read, pooled; /* host:port; pooled is empty without PgBouncer */
+    bool was_pooled;
     struct path unit, pooler_unit;
 };
 
@@ -99,30 +100,53 @@ static int proxy_plan_addresses(const struct options *options, struct proxy_plan
 }
 
 /* A unit that does not start would say why only in the journal. */
-static int proxy_check_port(const struct label *address, const struct buf *former, struct err *err)
+static int proxy_check_port(const struct label *address, const struct proxy_plan *before, struct err *err)
 {
+    const struct label *const own[] = { &before->write, &before->read, &before->pooled };
     const char *port = strrchr(address->text, ':');
 
-    if (!port || (former->length > 0 && strstr((const char *)former->bytes, text_of("%s'\n", port).text)))
+    for (size_t i = 0; port && i < ARRAY_LEN(own); i++)
+        if (strrchr(own[i]->text, ':') && strcmp(strrchr(own[i]->text, ':'), port) == 0)
+            return 0;
+    if (!port)
         return 0;
     AUTO_FD fd = address_listen(address->text, 1, err);
     return fd < 0 ? fd : 0;
 }
 
-static int proxy_take_former_cluster(void *context, const struct ini_entry *entry, struct err *err)
+static int proxy_take_former(void *context, const struct ini_entry *entry, struct err *err)
 {
+    struct proxy_plan *former = context;
+
     (void)err;
     if (strcmp(entry->name, "cluster") == 0)
-        (void)proxy_invitation_read(entry->value, context, NULL);
+        (void)proxy_invitation_read(entry->value, &former->map, NULL);
+    else if (strcmp(entry->name, "write_listen") == 0)
+        former->write = label_of("%s", entry->value);
+    else if (strcmp(entry->name, "read_listen") == 0)
+        former->read = label_of("%s", entry->value);
+    else if (strcmp(entry->name, "pgbouncer_listen") == 0)
+        former->pooled = label_of("%s", entry->value);
     return 0;
 }
 
-static int proxy_check_host(struct cli *cli, const struct proxy_plan *plan, const struct buf *former, struct err *err)
+/* A command without any address only brings a new invitation. */
+static void proxy_keep_addresses(const struct options *options, const struct proxy_plan *before,
+                                 struct proxy_plan *plan)
 {
-    static struct proxy_map followed;
+    plan->was_pooled = before->pooled.text[0] != '\0';
+    if (!before->write.text[0] ||
+        options_count_given(options, OPTIONS(OPTION_LISTEN, OPTION_PORT, OPTION_READ_PORT, OPTION_PGBOUNCER)) > 0)
+        return;
+    plan->write = before->write;
+    plan->read = before->read;
+    plan->pooled = before->pooled;
+}
 
-    (void)ini_load(proxy_file(plan, "conf").text, proxy_take_former_cluster, &followed, NULL);
-    if (followed.cluster_id != 0 && followed.cluster_id != plan->map.cluster_id) {
+static int proxy_check_host(struct cli *cli, const struct proxy_plan *plan, const struct proxy_plan *before,
+                            struct err *err)
+{
+    if (before->map.cluster_id != 0 && before->map.cluster_id != plan->map.cluster_id) {
         (void)text_copy(cli->hint, sizeof cli->hint,
                         "add a proxy with --name and --port, or first remove this one with \"rmctl proxy remove\"");
         return err_set(err, ERR_REFUSED, "the proxy \"%s\" of this host follows another cluster", plan->name);
@@ -130,8 +154,8 @@ static int proxy_check_host(struct cli *cli, const struct proxy_plan *plan, cons
     if (plan->pooled.text[0] && access("/usr/sbin/pgbouncer", X_OK) < 0 && access("/usr/bin/pgbouncer", X_OK) < 0 &&
         access("/usr/local/bin/pgbouncer", X_OK) < 0)
         return err_set(err, ERR_NOT_FOUND, "pgbouncer is not installed");
-    if (proxy_check_port(&plan->write, former, err) < 0 || proxy_check_port(&plan->read, former, err) < 0 ||
-        proxy_check_port(&plan->pooled, former, err) < 0) {
+    if (proxy_check_port(&plan->write, before, err) < 0 || proxy_check_port(&plan->read, before, err) < 0 ||
+        proxy_check_port(&plan->pooled, before, err) < 0) {
         (void)text_copy(cli->hint, sizeof cli->hint, "choose another address with --listen or --port");
         return -(int)err->code;
     }
@@ -226,7 +250,7 @@ static int proxy_install(struct cli *cli, const struct proxy_plan *plan, const s
     bool changed = new_text || !proxy_unit_is("is-active", &plan->unit) || !proxy_unit_is("is-enabled", &plan->unit);
 
     int failed = file_make_directory(PROXY_CONFIG_DIRECTORY, 0755 | FILE_EXACT, err);
-    if (!failed && plan->pooled.text[0])
+    if (!failed && cli->options.pgbouncer)
         failed = proxy_users_copy(cli->options.pgbouncer, proxy_file(plan, "users").text, &changed, err);
     if (!failed && new_text)
         failed = file_replace(proxy_file(plan, "conf").text, text.bytes, text.length, 0644, err);
@@ -234,7 +258,7 @@ static int proxy_install(struct cli *cli, const struct proxy_plan *plan, const s
         failed = system_control("enable", plan->unit.text, err);
     if (!failed)
         failed = system_control(new_text ? "restart" : "start", plan->unit.text, err);
-    if (!failed)
+    if (!failed && (plan->pooled.text[0] || plan->was_pooled))
         failed = proxy_put_pooler(plan, moved, err);
     if (!failed)
         failed = proxy_await(cli, plan, err);
@@ -245,7 +269,7 @@ static int proxy_install(struct cli *cli, const struct proxy_plan *plan, const s
 
 int run_proxy_setup(struct cli *cli, struct err *err)
 {
-    static struct proxy_plan plan;
+    static struct proxy_plan plan, before;
     struct system_user user;
     AUTO(buf) former = { 0 };
 
@@ -262,7 +286,11 @@ int run_proxy_setup(struct cli *cli, struct err *err)
     }
     if (file_read_text(proxy_file(&plan, "conf").text, CONFIG_BYTES_MAX, &former, NULL) < 0)
         buf_release(&former);
-    const int failed = proxy_check_host(cli, &plan, &former, err);
+    if (former.length > 0)
+        (void)ini_parse((const char *)former.bytes, strlen((const char *)former.bytes), plan.name, proxy_take_former,
+                        &before, NULL);
+    proxy_keep_addresses(&cli->options, &before, &plan);
+    const int failed = proxy_check_host(cli, &plan, &before, err);
     return failed ? failed : proxy_install(cli, &plan, &former, err);
 }
 

@@ -99,21 +99,21 @@ static uint64_t preparation_restart(const struct node_view *node)
     return stops ? (uint64_t)node->pg.postmaster_started_us : 0;
 }
 
-struct client_hold preparation_turn(struct preparation *preparation, bool has_proxies, uint64_t held, int64_t now_us)
+struct client_hold preparation_turn(struct preparation *preparation, struct client_holders proxies, int64_t now_us)
 {
     struct manager *manager = preparation->manager;
     uint64_t pause_for = preparation_restart(manager_snapshot(manager).node);
     bool asked = manager_snapshot(manager).node->restart == RESTART_PREPARE;
     const char *refusal = NULL;
 
-    manager_await_preparations(manager, has_proxies || preparation->settings->pgbouncer[0] ||
+    manager_await_preparations(manager, proxies.pooled || preparation->settings->pgbouncer[0] ||
                                             preparation->settings->pre_demote[0]);
     if (manager_snapshot(manager).prepare_stop) {
         asked = pre_demote_is_over(preparation, &refusal);
         pause_for = asked && !refusal ? manager_snapshot(manager).cluster->operation.at : 0;
     }
     bool paused = poolers_turn(preparation->poolers, pause_for, now_us);
-    if (asked && paused && (!has_proxies || pause_for == 0 || held == pause_for)) {
+    if (asked && paused && (!proxies.any || pause_for == 0 || proxies.held == pause_for)) {
         manager_prepared(manager, refusal, now_us);
         crank_wake(preparation->crank);
     }

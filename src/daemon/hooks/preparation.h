@@ -20,8 +20,14 @@ struct client_hold {
     uint32_t pause_ms; /* the time for the transactions of a PgBouncer */
 };
 
-/* Call after every turn of the manager. With proxies, the server stops only when `held` is the number of that stop. */
-struct client_hold preparation_turn(struct preparation *preparation, bool has_proxies, uint64_t held, int64_t now_us);
+/* What they have done. */
+struct client_holders {
+    bool any, pooled; /* there is a proxy; one has a PgBouncer */
+    uint64_t held;    /* the stop for which none is awaited any more */
+};
+
+/* Call after every turn of the manager. */
+struct client_hold preparation_turn(struct preparation *preparation, struct client_holders proxies, int64_t now_us);
 
 /* Accepts NULL. */
 void preparation_close(struct preparation *preparation);

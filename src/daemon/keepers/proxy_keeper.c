@@ -92,6 +92,14 @@ void proxy_keeper_open(struct proxy_keeper *keeper, const struct control *contro
     net_welcome_proxies(keeper->net, proxy_keeper_welcome, keeper);
 }
 
+bool proxy_keeper_has_pooler(const struct proxy_keeper *keeper)
+{
+    for (uint32_t i = 0; i < PROXIES_MAX && keeper->count > 0; i++)
+        if (keeper->guests[i].report.pgbouncer)
+            return true;
+    return false;
+}
+
 void proxy_keeper_close(struct proxy_keeper *keeper)
 {
     if (keeper->net)
