@@ -138,7 +138,7 @@ DOCUMENTS := $(sort $(wildcard *.md */*.md docs/*/*.md))
 .DEFAULT_GOAL := all
 .DELETE_ON_ERROR:
 .SUFFIXES:
-.PHONY: all deps deps-strict deps-all need-deps need-cunit test test-strict test-both test-all test-fresh check demo cluster bench bench-peers install uninstall deb tarball test-hosts test-hosts-next-debian test-hosts-major dist clean help helpers FORCE
+.PHONY: all deps deps-strict deps-all need-deps need-cunit test test-strict test-both test-all test-fresh check demo cluster bench bench-peers bench-clients install uninstall deb tarball test-hosts test-hosts-next-debian test-hosts-major dist clean help helpers FORCE
 .PHONY: layers circles safety-core observers one-way one-format file-calls purity hardening hdr-check man-check rmctl-page references texts format format-check limits examples schemas monitoring chart commands agreements advice unit unit-bin unit-gdb sim sim-bin \
 	sim-many sim-fast sim-self-test stories live test-matrix pg13 pg14 pg15 pg16 pg17 pg18 pg19 \
 	sanitized unit-asan live-asan live-tsan asan sim-asan clang cover
@@ -504,6 +504,11 @@ bench-peers: deps ## measure raftmgr beside Patroni, repmgr and pg_auto_failover
 	@tools/deps.sh peers
 	+@$(MAKE) $(PARALLEL) all helpers
 	tests/bench/bench-peers $(ARGS)$(if $(ARGS),,; missed=$$?; tests/bench/bench-regions && exit $$missed)
+
+bench-clients: deps ## measure what six drivers see through raftmgr-proxy, and through Patroni's HAProxy (ARGS=--help)
+	@tools/deps.sh clients
+	+@$(MAKE) $(PARALLEL) all helpers
+	tests/bench/bench-clients $(ARGS)
 
 # --- everything ------------------------------------------------------------------------------------------------------
 

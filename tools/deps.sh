@@ -8,6 +8,7 @@
 #   package  the build with libraft, and Debian's packaging tools
 #   routes   only promtool, Barman, Chromium, Patroni, and the programs by which clients find the primary: they are large
 #   peers    only the other failover managers, and what else `make bench-peers` needs
+#   clients  only Patroni, the proxies and the drivers of `make bench-clients`
 #   ansible  only Ansible and its linter
 #   site     only the programs that render the manual
 #
@@ -27,7 +28,7 @@ LIBRAFT_PACKAGES="autoconf automake libtool ca-certificates curl"
 DEMO_PACKAGES="postgresql-common python3 util-linux"
 TEST_PACKAGES="libcunit1-dev iproute2 nftables procps python3-jsonschema openssl pgbackrest e2fsprogs xfsprogs"
 CHECK_PACKAGES="clang-22 clang-format-22 clang-tidy-22 libclang-rt-22-dev mandoc pylint mypy shellcheck clojure git"
-ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg barman barman-cli postgresql-postgis chromium chromium-driver bindfs unionfs-fuse btrfs-progs gdb strace python3-etcd"
+ROUTES_PACKAGES="haproxy libpostgresql-jdbc-java python3-asyncpg python3-psycopg ruby-pg barman barman-cli postgresql-postgis chromium chromium-driver bindfs unionfs-fuse btrfs-progs gdb strace python3-etcd"
 DEBIAN_PACKAGES="build-essential debhelper dpkg-dev fakeroot lintian"
 
 # shellcheck source=tools/debian.sh
@@ -131,6 +132,7 @@ if [ "${1-}" = routes ]; then
     command -v npm >/dev/null || install npm
     mkdir -p "$HERE/build/deps/node-postgres"
     npm install --silent --ignore-scripts --no-audit --prefix "$HERE/build/deps/node-postgres" pg@8.23
+    "$HERE/tools/node-pg.sh"
     "$HERE/tools/pgx.sh"
     exec "$HERE/tools/vip-manager.sh"
 fi
@@ -156,12 +158,28 @@ if [ "${1-}" = peers ]; then
     exec "$HERE/tools/patroni.sh"
 fi
 
+if [ "${1-}" = clients ]; then
+    wanted="python3-etcd libpostgresql-jdbc-java ruby-pg python3-psycopg2 python3-psycopg"
+    command -v javac >/dev/null || wanted="$wanted default-jdk-headless"
+    command -v node >/dev/null || wanted="$wanted nodejs"
+    # shellcheck disable=SC2086 # a list of words
+    absent=$(missing $wanted)
+    # shellcheck disable=SC2086
+    [ -z "$absent" ] || install $absent
+    install_stopped haproxy
+    install_stopped etcd-server etcd
+    install_stopped patroni
+    "$HERE/tools/node-pg.sh"
+    "$HERE/tools/pgx.sh"
+    exec "$HERE/tools/patroni.sh"
+fi
+
 case ${1-} in
 "" | test) wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES" ;;
 strict) wanted="$BUILD_PACKAGES $DEMO_PACKAGES $TEST_PACKAGES $CHECK_PACKAGES" ;;
 demo) wanted="$BUILD_PACKAGES $DEMO_PACKAGES" ;;
 package) wanted="$BUILD_PACKAGES $DEBIAN_PACKAGES" ;;
-*) die "'$1' is none of demo, test, strict, package, routes, peers, ansible and site" ;;
+*) die "'$1' is none of demo, test, strict, package, routes, peers, clients, ansible and site" ;;
 esac
 wanted="$wanted $LIBRAFT_PACKAGES"
 # shellcheck disable=SC2086 # a list of words

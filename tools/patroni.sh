@@ -1,6 +1,8 @@
 #!/bin/sh
-# patroni.sh - fetches Patroni 4 and check_patroni from Debian 14 into build/deps/patroni, for tests, and Consul from Debian 11,
+# patroni.sh - fetches Patroni and check_patroni from Debian 14 into build/deps/patroni, for tests, and Consul from Debian 11,
 # the last release that has it. Nothing is installed: the packages would start services. All run with the libraries of Debian 12.
+#
+# No release of Debian has Patroni 5 yet. The tests and the benchmarks take it from the directory that PATRONI_SOURCE names.
 set -eu
 umask 022
 

@@ -4,25 +4,37 @@ import json
 import os
 from pathlib import Path
 
+from machine import run_as_account
 from regions import FOLLOW_S, plain_source
-from shell import Failure, run, wait_for, write_file
+from shell import Failure, read_file, run, wait_for, write_file
 
 PATRONI = "/usr/bin/patroni"
-PATRONI_4 = str(Path(__file__).resolve().parents[2] / "build/deps/patroni/patroni.deb")
+PATRONI_PACKAGE = str(Path(__file__).resolve().parents[2] / "build/deps/patroni/patroni.deb")
+SOURCE = os.environ.get("PATRONI_SOURCE") and os.path.abspath(os.environ["PATRONI_SOURCE"])
 ETCD_PORT = 2379
 HTTP_PORT = 8008
 FASTEST = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3}   # the least that Patroni's manual allows
 
 
-def unpack_patroni_4(place):
-    """Returns the command for Patroni 4. It is unpacked beside the hosts, because their user may not reach the checkout."""
-    if not os.path.exists(PATRONI_4):
-        raise Failure(f"{PATRONI_4} is missing: run 'tools/deps.sh peers'")
-    root = os.path.join(place.directory, "patroni-4")
+def unpack_patroni(place):
+    """Returns the command for the newest Patroni. It is unpacked beside the hosts, because their user may not reach the checkout.
+
+    PATRONI_SOURCE may name a directory that this user can read, whose modules then take the place of the package's.
+    """
+    if not os.path.exists(PATRONI_PACKAGE):
+        raise Failure(f"{PATRONI_PACKAGE} is missing: run 'tools/deps.sh peers'")
+    root = os.path.join(place.directory, "patroni")
     modules = f"{root}/usr/lib/python3/dist-packages"
-    run(["dpkg-deb", "-x", PATRONI_4, root])
+    run(["dpkg-deb", "-x", PATRONI_PACKAGE, root])
     run(["/usr/bin/python3", "-m", "compileall", "-q", modules], umask=0o022)  # as an installation does, for a quick start
-    return ["env", f"PYTHONPATH={modules}", root + PATRONI]
+    if SOURCE and not run_as_account(["test", "-r", f"{SOURCE}/patroni/__main__.py"]):
+        raise Failure(f"PATRONI_SOURCE: the user {place.user} cannot read {SOURCE}/patroni/__main__.py")
+    return ["env", f"PYTHONPATH={SOURCE + ':' if SOURCE else ''}{modules}", root + PATRONI]
+
+
+def haproxy_example(place):
+    """The text of Patroni's own example for HAProxy, after unpack_patroni()."""
+    return read_file(os.path.join(SOURCE or f"{place.directory}/patroni/usr/share/doc/patroni/examples", "haproxy.cfg"))
 
 
 def ask(node, path, method="GET", body=None):

@@ -29,17 +29,18 @@ class Contender(ABC):
     manager = ""                    # the name of its daemon's process
     rejoins_by_hand = False
     synchronous = True
+    witnesses = 0                   # so many of the three hosts only vote
     by_default = False              # it gets no optional route, such as a virtual address
 
     def __init__(self, place: Namespaces, build: str, database: Database, tuned: bool) -> None:
         self.place = place
         self.database = database
         self.tuned = tuned
-        self.cluster = Cluster(place, build, data=NODES, witnesses=0)
-        self.nodes: list[Node] = self.cluster.nodes
+        self.cluster = Cluster(place, build, data=NODES - self.witnesses, witnesses=self.witnesses)
+        self.nodes: list[Node] = self.cluster.data_nodes
         self.found_s = 45 + 2 * database.scale  # for each step of the founding
         self.serial = 0  # of the next writer
-        for node in self.nodes:
+        for node in self.cluster.nodes:
             self.furnish(node.host)
             node.write_local_conf()
 
@@ -112,9 +113,9 @@ class Contender(ABC):
                 if node.host.address == address]
 
     def is_redundant(self, primary: Node) -> bool:
-        """Both other nodes stream and answer queries, and commits wait for one of them."""
+        """All other servers stream and answer queries, and commits wait for one of them."""
         standbys = self.standbys(primary)
-        return len({node for node, _ in standbys}) == NODES - 1 and standbys[0][1] == self.synchronous and \
+        return len({node for node, _ in standbys}) == len(self.nodes) - 1 and standbys[0][1] == self.synchronous and \
             all(node.in_recovery() for node, _ in standbys)
 
     def wait_ready(self, deadline_s: float) -> Node:

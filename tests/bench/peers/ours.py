@@ -38,14 +38,14 @@ class Raftmgr(Contender):
             cluster.settings["virtual_address"] = VIRTUAL
         if self.tuned:
             cluster.settings.update(TUNED_WITH_MODULE if self.has_module else TUNED_WITHOUT_MODULE)
-        for node in self.nodes:
+        for node in cluster.nodes:
             node.configure(join=[] if node is first else [first])
             if self.has_address:
                 start_holder(node)
         self.database.copy_to(first)
         cluster.start_plain(first)
         cluster.begin(first)
-        for node in self.nodes[1:]:
+        for node in cluster.nodes[1:]:
             cluster.join(node)
 
     def is_ready(self, primary: Node) -> bool:

@@ -1,11 +1,12 @@
-"""Patroni 4 in synchronous mode, with a member of etcd on each host."""
+"""Patroni in synchronous mode, with a member of etcd on each host."""
 
 import json
+import re
 from functools import cached_property
 
 from cluster import Node
 from helpers.routes import HAPROXY, HTTP_PORT
-from patroni_region import PATRONI, PATRONI_4, unpack_patroni_4
+from patroni_region import PATRONI, PATRONI_PACKAGE, haproxy_example, unpack_patroni
 from peers.contender import Contender, package_version
 from shell import wait_for
 
@@ -13,28 +14,16 @@ ETCD_PORT = 2379
 ETCD_PEER_PORT = 2380
 # The least that Patroni's manual allows, since 3.1. With primary_start_timeout 0, a crash causes a failover.
 TUNED = {"ttl": 20, "loop_wait": 1, "retry_timeout": 3, "primary_start_timeout": 0}
-CHECKS = "inter 3s fall 3 rise 2"  # as in Patroni's example
 CHECKS_TUNED = "inter 500ms fall 3 rise 1"
-HAPROXY_CONFIG = """defaults
-    mode tcp
-    timeout connect 4s
-    timeout check 5s
-    timeout client 30m
-    timeout server 30m
-listen primary
-    bind :5000
-    option httpchk OPTIONS /primary
-    default-server {checks} on-marked-down shutdown-sessions
-"""
 
 
 class Patroni(Contender):
-    programs = (PATRONI_4, PATRONI, "/usr/bin/etcd", HAPROXY)  # the installed Patroni only brings the libraries
+    programs = (PATRONI_PACKAGE, PATRONI, "/usr/bin/etcd", HAPROXY)  # the installed Patroni only brings the libraries
     manager = "patroni"
 
     @cached_property
     def command(self) -> list[str]:
-        return unpack_patroni_4(self.cluster.place)
+        return unpack_patroni(self.cluster.place)
 
     def version(self) -> str:
         number = self.cluster.client.run([*self.command, "--version"]).stdout.split()[1]
@@ -45,7 +34,7 @@ class Patroni(Contender):
         address = node.host.address
         login = {"username": "repmgr", "password": self.cluster.password}
         parameters = {name: value for name, value in self.database.parameters.items() if name != "listen_addresses"}
-        etcd = {"hosts": [f"{other.host.address}:{ETCD_PORT}" for other in self.nodes]}
+        etcd = {"hosts": [f"{other.host.address}:{ETCD_PORT}" for other in self.cluster.nodes]}
         if self.tuned:  # it never waits for the member on a lost host
             etcd = {"hosts": [f"{address}:{ETCD_PORT}"], "use_proxies": True}
         self.write(node.host, "patroni.yml", json.dumps({
@@ -59,7 +48,7 @@ class Patroni(Contender):
                            "basebackup": {"checkpoint": "fast"}, "remove_data_directory_on_rewind_failure": True}}))
 
     def start_etcd(self, node: Node) -> None:
-        peers = {other.name: f"http://{other.host.address}:{ETCD_PEER_PORT}" for other in self.nodes}
+        peers = {other.name: f"http://{other.host.address}:{ETCD_PEER_PORT}" for other in self.cluster.nodes}
         clients = f"http://{node.host.address}:{ETCD_PORT}"
         node.host.start(["etcd", "--name", node.name, "--data-dir", node.host.path("etcd"),
                          "--listen-client-urls", clients, "--advertise-client-urls", clients,
@@ -77,10 +66,11 @@ class Patroni(Contender):
         first = self.nodes[0]
         for node in self.nodes:
             self.configure(node)
+        for node in self.cluster.nodes:
             self.start_etcd(node)
         self.database.copy_to(first)
         wait_for("etcd's members to agree on a version, without which Patroni ends", lambda: all(
-            "not_decided" not in self.ask(node, "/version", ETCD_PORT) for node in self.nodes), self.found_s, 0.2)
+            "not_decided" not in self.ask(node, "/version", ETCD_PORT) for node in self.cluster.nodes), self.found_s, 0.2)
         self.start_patroni(first)
         wait_for("Patroni to lead", lambda: self.ask(first, "/primary"), self.found_s, 0.3)
         for node in self.nodes[1:]:
@@ -88,7 +78,8 @@ class Patroni(Contender):
 
     def is_ready(self, primary: Node) -> bool:
         members = json.loads(self.ask(primary, "/cluster"))["members"]
-        return sorted(member["role"] for member in members) == ["leader", "replica", "sync_standby"] and \
+        roles = sorted(member["role"] for member in members)
+        return roles == ["leader", *["replica"] * (len(self.nodes) - 2), "sync_standby"] and \
             all(member["state"] in ("running", "streaming") for member in members)
 
     def switchover(self, primary: Node, target: Node) -> list[str]:
@@ -98,9 +89,16 @@ class Patroni(Contender):
 
     def boot(self, node: Node) -> None:
         self.start_etcd(node)
-        self.start_patroni(node)
+        if node.is_data:
+            self.start_patroni(node)
+
+    def haproxy_config(self) -> str:
+        """Patroni's own example, with the addresses of these servers."""
+        text = haproxy_example(self.place)
+        lines = re.findall(r"(?m)^ +server \S+ \S+ (.*)port \d+\n", text)
+        return re.sub(r"(?m)^ +server .*\n", "", text) + "".join(
+            f"    server {node.name} {node.host.address}:{node.pg_port} {lines[0]}port {HTTP_PORT}\n" for node in self.nodes)
 
     def open_routes(self) -> dict[str, str]:
-        servers = [f"    server {node.name} {node.host.address}:{node.pg_port} check port {HTTP_PORT}" for node in self.nodes]
-        config = HAPROXY_CONFIG.format(checks=CHECKS_TUNED if self.tuned else CHECKS)
-        return {"haproxy": self.start_haproxy(config + "\n".join([*servers, ""]))}
+        config = self.haproxy_config()
+        return {"haproxy": self.start_haproxy(re.sub(r"inter .* rise \d+", CHECKS_TUNED, config) if self.tuned else config)}

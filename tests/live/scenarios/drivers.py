@@ -1,25 +1,30 @@
 """The strings of `rmctl dsn --driver` with their drivers, and the example for HAProxy, while the primary's host is silent.
 
-Each driver that is installed takes part. These variables name others than the system's: LIVE_GO and LIVE_NODE a program,
-LIVE_GOPATH and LIVE_PYTHONPATH a directory.
+Each driver that is installed takes part. helpers/drivers.py has the variables that name other versions.
 """
 
+import contextlib
 import os
 import shutil
 
 from acks import lost_rows
+from helpers.drivers import EACH, GO, GOPATH, KEPT, NODE, PYTHON, build_go, install, start
 from helpers.poolers import SWITCHOVER_S
 from helpers.routes import BEGIN_S, HAPROXY, HTTP_PORT, JDBC_DRIVER, TOP, Application, dsn, use_haproxy, wait_all
-from shell import Failure, build_directory, now_us, run
+from patience import Patience
+from shell import Failure, now_us, wait_for
 from trial import scenario
 
-BUILD_S = 600
-FETCHED = os.path.join(TOP, "build", "deps", "pgx")  # by tools/pgx.sh
-GO = os.environ.get("LIVE_GO", f"{FETCHED}/bin/go" if os.path.isdir(FETCHED) else "go")
-GOPATH = os.environ.get("LIVE_GOPATH", f"{FETCHED}/share/gocode" if os.path.isdir(FETCHED) else "/usr/share/gocode")
-NODE = os.environ.get("LIVE_NODE", "node")
-PYTHON = ["env", f"PYTHONPATH={os.environ.get('LIVE_PYTHONPATH', '')}", "/usr/bin/python3", "-B"]
 STATEMENT_LIMIT_S = 3
+ALONE_S = 20
+# The options with which `rmctl dsn` prints a driver's string.
+ALONE = {"psycopg2": [], "psycopg": [], "ruby-pg": [], "jdbc": ["--driver", "jdbc"], "pgx": ["--driver", "pgx"],
+         "asyncpg": ["--driver", "asyncpg"], "node-postgres": ["--driver", "node-postgres", "--uri"],
+         "pg-native": ["--driver", "node-postgres"]}
+# The drivers that must work during a fault of the first host: with a session from before it, and with new connections.
+CONNECTING = {"psycopg2", "pg-native", "jdbc", "pgx"}
+PROMISED = {"silent standby": (CONNECTING | {"psycopg", "ruby-pg"}, CONNECTING),
+            "lost primary": ({"psycopg2"}, CONNECTING), "frozen primary": (set(), CONNECTING)}
 
 
 def source(client, *parts):
@@ -38,8 +43,7 @@ def pgx(client):
     """Version 4.18, as in Debian 13. It is known by a file that Debian 12's version lacks."""
     if not shutil.which(GO) or not os.path.exists(f"{GOPATH}/src/github.com/jackc/pgconn/krb5.go"):
         return None
-    run([GO, "build", "-o", client.path("pgx"), source(client, "drivers", "writer.go")], timeout_s=BUILD_S,
-        env={**os.environ, "GOPATH": GOPATH, "GO111MODULE": "off", "CGO_ENABLED": "0", "GOCACHE": f"{build_directory()}/go"})
+    build_go("writer.go", client.path("pgx"))
     return [client.path("pgx")]
 
 
@@ -94,3 +98,61 @@ def drivers(trial):
         application.stop()
         if lost := lost_rows(trial.cluster, application):
             raise Failure(f"acknowledged rows of {application.name} are lost: {lost}")
+
+
+def start_alone(trial, commands, mode, fault):
+    applications = {}
+    for name, (command, string) in commands.items():
+        applications[name] = Application(trial, f"{name}-{mode}-{fault.split()[0]}")
+        start(command, [(applications[name], mode, string)])
+    return applications
+
+
+def verdict(application, since_us):
+    """By the last attempt that has begun since then, or by an earlier one that has ended in an error."""
+    rows = [row for row in application.rows() if row.sent_us > since_us or row.outcome != "ok"]
+    return "hangs" if not rows else "works" if rows[-1].outcome == "ok" else "fails"
+
+
+def working(applications, since_us):
+    return {name for name, application in applications.items() if verdict(application, since_us) == "works"}
+
+
+def await_commits(applications, since_us):
+    with contextlib.suppress(Failure):
+        wait_for("all", lambda: working(applications, since_us) == set(applications), ALONE_S)
+
+
+@scenario(root=True, fresh=True, long=True, patient=Patience(
+    "with the checklist's timeouts, the string's connect_timeout expires before its tcp_user_timeout, which ruby-pg fails on",
+    failure_timeout="5s", lease_ttl="10s", raft_election_timeout="1s"))
+def drivers_alone(trial):
+    """which drivers get past a silent standby, a lost primary and a frozen one, with only the string of `rmctl dsn`"""
+    cluster, first, second = trial.cluster, trial.primary, trial.standbys[0]
+    commands = {name: (command, dsn(trial, *words))
+                for name, words in ALONE.items() if (command := install(cluster.client, name))}
+    for name in ALONE.keys() - commands.keys():
+        trial.note(f"left out: {name}")
+    for fault, promised in PROMISED.items():
+        trial.primary = second if fault == "silent standby" else first
+        if cluster.primary() is not trial.primary:
+            trial.primary.rmctl("propose-switchover", "--to", trial.primary.name, timeout_s=SWITCHOVER_S)
+        cluster.wait_settled()
+        kept = start_alone(trial, commands, KEPT, fault)
+        wait_for("an attempt of each driver", lambda kept=kept: all(each.rows() for each in kept.values()), BEGIN_S)
+        # The host answers no packet but ARP. Without that, some attempts would fail at once, and go on to the next host.
+        others = [cluster.client, *(node.host for node in cluster.others(first))]
+        trial.fault(first.host.freeze() if fault == "frozen primary" else first.host.cut(others))
+        if trial.primary is first:
+            trial.failover()
+        new = start_alone(trial, commands, EACH, fault)
+        await_commits(new, trial.fault_us)
+        for what, applications, wanted in zip(("kept session", "new connection"), (kept, new), promised):
+            found = ", ".join(f"{name} {verdict(each, trial.fault_us)}" for name, each in applications.items())
+            if (wanted & commands.keys()) - working(applications, trial.fault_us):
+                raise Failure(f"{fault}, {what}: {found}. These must work: {', '.join(sorted(wanted))}")
+            trial.note(f"{fault}, {what}: {found}")
+        for application in (*kept.values(), *new.values()):
+            application.process.kill()
+        trial.thawed_us = trial.heal()
+        cluster.wait_settled()
