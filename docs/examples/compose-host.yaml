@@ -24,7 +24,7 @@ services:
       REPMGR_PASSWORD: ${REPMGR_PASSWORD-}
       POSTGRES_USER: app # yours
       POSTGRES_PASSWORD: ${POSTGRES_PASSWORD-} # yours
-    # PostgreSQL, raftmgrd, and the health checks of the proxies
+    # PostgreSQL, raftmgrd, and monitoring
     ports: ["${ADDRESS:?}:5432:5432", "${ADDRESS}:7654:7654", "${ADDRESS}:8008:8008"]
     volumes:
       - data:/var/lib/postgresql/data # yours

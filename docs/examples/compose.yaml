@@ -19,7 +19,7 @@ x-variables: &variables
   # pg-0 founds the cluster when all partners have said that they are new. So list every node, and let none wait for pg-0's health.
   REPMGR_PRIMARY_HOST: pg-0
   REPMGR_PARTNER_NODES: pg-0,pg-1,pg-2
-  # The proxy needs the HTTP port. The timeouts are those for virtual machines.
+  # The HTTP port is for monitoring. The timeouts are those for virtual machines.
   RAFTMGR_SETTINGS: |
     http_listen = '0.0.0.0:8008'
     lease_ttl = 10s

@@ -1,10 +1,10 @@
 #!/bin/bash
 # health.sh - the health check of both images. A node is healthy while its server has the role that the cluster has given it, and a
-# proxy while there is a primary.
+# proxy until no primary has served for 30 s.
 set -eu
 
 [ ! -e /run/raftmgr/closed.pg_hba.conf ] || { echo "the cluster is not created yet" && exit 1; }
-if [ ! -e /run/raftmgr/haproxy.cfg ]; then
+if [ ! -e /run/raftmgr/proxy ]; then
     # A witness has no server, so its role would pass for healthy, and a rolling upgrade would go on to the next node.
     status=$(rmctl status --json 2>/dev/null) || true
     if [[ $status == *'"hello_applied": false'* && $status == *'"name": "members_too_old"'* ]]; then
@@ -12,8 +12,5 @@ if [ ! -e /run/raftmgr/haproxy.cfg ]; then
     fi
     exec rmctl node check --role
 fi
-exec 3<>/dev/tcp/127.0.0.1/5002
-printf 'GET / HTTP/1.0\r\n\r\n' >&3
-read -r _ status _ <&3
-[ "$status" = 200 ] || { echo "no node is the primary" && exit 1; }
-echo "there is a primary"
+cat /run/raftmgr/proxy/status
+[ -e /run/raftmgr/proxy/ready ]

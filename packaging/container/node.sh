@@ -473,6 +473,7 @@ raftmgr_conf() {
     setting state_directory "$STATE"
     setting secret_file "$SECRET"
     default http_password_file "$HTTP_PASSWORD"
+    default proxy_introduction on
     if [ "$KIND" = data ]; then
         setting conninfo "host=$HOST port=$PORT user=$ROLE dbname=$ROLE_DATABASE connect_timeout=2"
         setting passfile "$PASSFILE"
@@ -490,11 +491,11 @@ raftmgr_conf() {
     printf '%s\n' "${VALUE[RAFTMGR_SETTINGS]}"
 }
 
-# While it founds the cluster, a node has no HTTP port. So no proxy sends clients to a server that is about to restart.
+# While it founds the cluster, a node has no HTTP port, and tells no proxy of itself. So none sends clients to a server that is about to restart.
 write_raftmgr_conf() {
     local text
     text=$(raftmgr_conf "$1")
-    [ "$1" != founds ] || text=$(grep -v '^[[:space:]]*http_listen[[:space:]=]' <<<"$text")
+    [ "$1" != founds ] || text=$(grep -vE '^[[:space:]]*(http_listen|proxy_introduction)[[:space:]=]' <<<"$text")
     printf '%s\n' "$text" >"$ETC/raftmgr.conf"
     raftmgrd -f "$ETC/raftmgr.conf" --check-config || die "the variables make no valid raftmgr.conf"
 }

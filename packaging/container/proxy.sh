@@ -1,14 +1,11 @@
 #!/bin/bash
-# proxy.sh - the command "proxy" of both images: HAProxy leads each connection to the primary among REPMGR_PARTNER_NODES.
-#
-# The checks are those of docs/examples/haproxy.cfg, which explains them.
+# proxy.sh - the command "proxy" of both images: raftmgr-proxy leads each connection to the primary among REPMGR_PARTNER_NODES.
 set -eu
 
 SELF=$(readlink -f "$0")
 # shellcheck source=packaging/container/node.sh
 . "${SELF%/*}/node.sh"
-CONFIG=$RUN/haproxy.cfg # health.sh knows a proxy by this file
-CONNECTIONS_MAX=4000
+PROXY_STATE=$RUN/proxy # health.sh knows a proxy by this directory
 ENGINE_DNS=127.0.0.11
 declare -A ADDRESS=()
 RIGHTS_ADVICE="Remove 'user:' from this service"
@@ -92,107 +89,17 @@ is_outside() {
     timeout 2 getent ahostsv4 "$1" >/dev/null && [ -z "$(containers_at "$1")" ]
 }
 
-# -- HAProxy ----------------------------------------------------------------------------------------------------------
-
-# servers OPTIONS: HAProxy's own resolver follows a container to its new address, but knows neither /etc/hosts nor search domains.
-servers() {
-    local partner host full source
-    for partner in "${PARTNERS[@]}"; do
-        host=${partner%%:*}
-        host=${ADDRESS[$host]:-$host}
-        source=
-        if [[ ! $host =~ ^[0-9.]+$ ]] && ! getent -s files hosts "$host" >/dev/null; then
-            source=" resolvers engine resolve-prefer ipv4 resolve-opts allow-dup-ip init-addr none"
-            read -r _ _ full < <(timeout 2 getent ahostsv4 "$host") || full=
-            [[ $full != "$host".* ]] || host=$full
-        fi
-        echo "    server ${partner%%:*} $host:${partner#*:} check$1$source"
-    done
-}
-
-# The example explains this filter. Debian 11's HAProxy neither has nor needs it.
-filter() {
-    [[ $(/usr/sbin/haproxy -v) == *" version 2.2."* ]] || echo "    filter trace quiet"
-}
+# -- raftmgr-proxy ----------------------------------------------------------------------------------------------------
 
 configuration() {
-    local partner
-    cat <<CONFIG
-global
-    maxconn $((CONNECTIONS_MAX + 100))
-    no strict-limits
-
-# While DNS fails, the last address stays in use, and the health checks decide.
-resolvers engine
-    parse-resolv-conf
-    accepted_payload_size 4096
-    hold valid 1s
-    hold nx 24d
-    hold refused 24d
-    hold timeout 24d
-    hold other 24d
-
-defaults
-    mode tcp
-    timeout connect 500ms
-    timeout client 24d
-    timeout server 24d
-    option tcpka
-    retries 3
-    option redispatch 1
-
-listen primary
-    bind :$PORT
-    bind $SOCKETS/.s.PGSQL.$PORT mode 777
-    maxconn $CONNECTIONS_MAX
-$(filter)
-    # HAProxy regards a server as healthy until its first check. So clients go to the one that has said that it is the primary.
-    tcp-request connection reject unless { var(proc.primary) -m found }
-$(for partner in "${PARTNERS[@]%%:*}"; do echo "    use-server $partner if { var(proc.name) -m str primary/$partner }"; done)
-    option httpchk
-    http-check connect addr 127.0.0.1 port 5009
-    http-check send meth GET uri /primary
-    http-check send-state
-    http-check expect status 200
-    timeout check 5s
-    default-server inter 200ms fastinter 10ms fall 2 rise 1 on-marked-down shutdown-sessions
-$(servers '')
-
-listen last_primary
-    bind 127.0.0.1:5009
-    mode http
-    retries 0
-    timeout server 500ms
-    http-request set-var(txn.node) req.fhdr(x-haproxy-server-state),field(2,;),field(2,=)
-    http-request set-var(txn.name) req.fhdr(x-haproxy-server-state),field(4,;),field(2,=)
-    http-request set-dst var(txn.node)
-    http-request set-uri /primary
-    acl remembered var(txn.node),strcmp(proc.primary) eq 0
-    acl failing req.fhdr(x-haproxy-server-state) -m beg 'UP 1/'
-    http-request deny deny_status 503 if failing !remembered { var(proc.primary) -m found }
-    acl standby res.body -m sub '"role":"replica"' '"role":"standby_leader"'
-    acl running res.body -m sub '"state":"running"'
-    http-response set-var(proc.primary) var(txn.node) if { status 200 }
-    http-response set-var(proc.name) var(txn.name) if { status 200 }
-    http-response unset-var(proc.primary) if remembered standby running
-    http-after-response set-status 200 if remembered
-    server raftmgrd 0.0.0.0:8008
-
-# The last primary keeps its sessions until there is another one. So the proxy's health needs checks without that memory.
-backend serving
-    option httpchk GET /primary
-    http-check expect status 200
-    timeout check 2s
-    default-server inter 500ms fall 2 rise 1
-$(servers ' port 8008')
-
-frontend health
-    bind 127.0.0.1:5002
-    mode http
-    timeout client 5s
-    monitor-uri /
-    monitor fail if { nbsrv(serving) eq 0 } || { nbsrv(primary) eq 0 } || !{ var(proc.primary) -m found }
-CONFIG
+    local host nodes=()
+    for host in "${PARTNERS[@]%%:*}"; do
+        nodes+=("${ADDRESS[$host]:-$host}")
+    done
+    line nodes "${nodes[*]}"
+    line write_listen "0.0.0.0:$PORT $SOCKETS/.s.PGSQL.$PORT"
+    line read_listen ''
+    line state_directory "$PROXY_STATE"
 }
 
 # The service of the proxy usually was that of the database. If its volume has stayed here, the cluster has begun without that
@@ -224,9 +131,11 @@ if [ "$(id -u)" = 0 ]; then
 fi
 name_ignored_variables POSTGRESQL_PORT_NUMBER
 need_directories "$RUN" "$SOCKETS"
-: >"$CONFIG"
+# Each start believes the nodes anew, because they may have founded another cluster meanwhile.
+rm -rf "$PROXY_STATE" "$SOCKETS/.s.PGSQL.$PORT"
+mkdir "$PROXY_STATE"
 await_adoption
 choose_containers
-configuration >"$CONFIG"
+configuration >"$RUN/proxy.conf"
 say "port $PORT leads to the primary among ${PARTNERS[*]}"
-exec /usr/sbin/haproxy -W -db -f "$CONFIG"
+exec raftmgr-proxy -f "$RUN/proxy.conf"

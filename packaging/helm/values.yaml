@@ -82,7 +82,7 @@ podSecurityContext:
   seccompProfile: {type: RuntimeDefault}
 
 # A rolling update waits this long after each pod. Keep it above the time for which the cluster's DNS caches an address,
-# usually 30 s, so that HAProxy knows a restarted pod before that becomes the primary.
+# usually 30 s, so that each proxy knows a restarted pod before that becomes the primary.
 minReadySeconds: 35
 # Covers a switchover and a clean shutdown of PostgreSQL.
 terminationGracePeriodSeconds: 120

@@ -14,6 +14,8 @@ USERS_DATA = "CREATE EXTENSION pg_trgm; CREATE TABLE kept AS SELECT 'Ärger' AS 
 USERS_FACTS = ("SELECT word ILIKE 'är%', similarity(word, word), current_setting('work_mem'), current_setting('is_superuser') "
                "FROM kept")
 OWN_NODES = ("pg-0", "pg-1", "pg-2")
+# The proxy learns of a failover only from a data node of this release.
+PAST_THE_PROXY = "host=pg-0,pg-1 target_session_attrs=read-write connect_timeout=2 keepalives_idle=2 tcp_user_timeout=3000"
 EARLIER_WITNESS = {"RAFTMGR_SECRET": "${RAFTMGR_SECRET}", "RAFTMGR_WITNESS_SECRET": ""}
 
 
@@ -255,7 +257,7 @@ def mixed():
                             for node, keys in services.items()}) as project:
             project.compose("up", "-d")
             project.settled()
-            writer = Writer(project, OWN_IMAGE)
+            writer = Writer(project, OWN_IMAGE, PAST_THE_PROXY)
             disturb(project, writer, (kill, stop))
             project.edit(**{node: {"environment": {"TZ": "UTC"}} for node in OWN_NODES})
             update(project, writer, OWN_NODES)

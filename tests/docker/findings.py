@@ -149,7 +149,7 @@ def d7_variables_and_scripts():
 
 
 def d8_health():
-    """The proxy is healthy exactly while there is a primary."""
+    """The proxy is healthy with a primary, and becomes unhealthy without one."""
     with tested_example() as project:
         hold("the example has a proxy", "db" in project.compose("config", "--services").split())
         project.compose("up", "-d", "--wait")

@@ -205,9 +205,10 @@ class Project:
 class Writer:
     """A client in a container of its own, which commits rows through the proxy "db" and reconnects."""
 
-    def __init__(self, project, image):
+    def __init__(self, project, image, route="host=db"):
         self.project = project
         self.image = image
+        self.dsn = f"{route} {project.dsn}"
         self.name = f"{project.name}-writer"
         self.earlier = ""
         project.soon("CREATE TABLE written (id uuid PRIMARY KEY)")
@@ -217,7 +218,7 @@ class Writer:
         """Starts the client, which has no timeouts of its own: the proxy must end its sessions."""
         docker("run", "-d", "--name", self.name, "--network", f"{self.project.name}_default", "--restart=always",
                f"--label=com.docker.compose.project={self.project.name}", "--no-healthcheck", "--stop-signal=KILL",
-               "--entrypoint=bash", self.image, "-c", WRITER, f"host=db {self.project.dsn}")
+               "--entrypoint=bash", self.image, "-c", WRITER, self.dsn)
         self.goes_on()
 
     def remove(self):
@@ -239,7 +240,7 @@ class Writer:
     @contextlib.contextmanager
     def crowd(self):
         """Further clients keep connecting during the block. Each of them must get a session or an error."""
-        with subprocess.Popen(["docker", "exec", self.name, "bash", "-c", CROWD, f"host=db {self.project.dsn}"]) as clients:
+        with subprocess.Popen(["docker", "exec", self.name, "bash", "-c", CROWD, self.dsn]) as clients:
             try:
                 yield
                 docker("exec", self.name, "touch", "/tmp/enough")

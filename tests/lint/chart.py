@@ -24,6 +24,8 @@ CREATES = "args: [create-cluster]"
 RENDERED = (
     ([], ["kind: Secret", "failure_timeout = '5s'", 'RAFTMGR_CREATE_CLUSTER, value: "no"', "requiredDuringScheduling",
           CREATES, "http_password_file = '/etc/raftmgr-secret/http-password'"]),
+    (["--set=proxy.maxConnections=1000000,fullnameOverride=db,clusterDomain=x"],
+     ["max_sessions = 1000000\n", "nodes = 'db-0.db-pods.default.svc.x db-1.db-pods.default.svc.x db-2."]),
     (["--set=metrics.login=false"], ["http_password_file = ''"]),
     (["-f", "tests/kube/upgrade-values.yaml"],
      ["archive_mode = 'on'", "= '300000000'", "log_checkpoints = 'off'", r"'it''s a \\'", 'RAFTMGR_CREATE_CLUSTER, value: "no"']),
@@ -85,14 +87,11 @@ def main():
     os.chdir(Path(__file__).resolve().parents[2])
     if find(r"^(?:version|appVersion): (.*)", f"{CHART}/Chart.yaml") != 2 * find(r"^VERSION := (.*)", "Makefile"):
         sys.exit("chart: set version and appVersion in Chart.yaml to the Makefile's VERSION")
-    rules = r"^ +((?:http-|acl |option httpchk|filter ).*)"
-    if find(rules, f"{CHART}/templates/proxy-config.yaml") != find(rules, "docs/examples/haproxy.cfg"):
-        sys.exit("chart: the health checks in proxy-config.yaml differ from those in docs/examples/haproxy.cfg")
     if int(*find(r"\(len \$host\) (\d+)", f"{CHART}/templates/_helpers.tpl")) + 1 != \
             int(*find(r"ADDRESS_HOST_MAX (\d+)", "src/net/address.h")):
         sys.exit("chart: the longest host name in _helpers.tpl must be ADDRESS_HOST_MAX - 1")
     if os.environ.get("HELM") == "no":
-        print("chart: its files agree with the Makefile and the example for HAProxy")
+        print("chart: its files agree with the Makefile and the source")
         return
     os.environ["PATH"] += os.pathsep + os.path.abspath("build/helm/bin")
     if not shutil.which("helm"):

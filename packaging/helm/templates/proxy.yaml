@@ -27,23 +27,22 @@ spec:
             - weight: 100
               podAffinityTerm: {{- include "raftmgr.peers" (list . "proxy") | nindent 16 }}
       containers:
-        - name: haproxy
+        - name: proxy
           {{- include "raftmgr.container" . | nindent 10 }}
-          command: [/usr/sbin/haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]
+          command: [raftmgr-proxy, -f, /etc/raftmgr-proxy/proxy.conf]
           resources: {{ toJson .Values.proxy.resources }}
           ports:
             - {name: write, containerPort: 5000}
             - {name: read, containerPort: 5001}
-            - {name: probe, containerPort: 5002}
-          # HAProxy treats each server as healthy until its first check, so clients come only after that.
-          readinessProbe:
-            httpGet: {port: probe, path: /ready}
-            initialDelaySeconds: 5
+          # A new pod gets clients only when it knows the primary, so the old ones stay until then. A readiness probe would
+          # take all proxies out of the Services during a failover, when new connections should wait in them.
+          startupProbe:
+            exec: {command: [test, -e, /run/raftmgr-proxy/ready]}
             periodSeconds: 2
             timeoutSeconds: 2
+            failureThreshold: 1800
           # New connections keep arriving until every Kubernetes node has removed this pod from the Services. The hook then
-          # waits until no connection to port 5000 or 5001 (hexadecimal 1388, 1389) is established. HAProxy's own soft stop
-          # would end its health checks, and leave these sessions hanging if the primary were lost meanwhile.
+          # waits until no connection to port 5000 or 5001 (hexadecimal 1388, 1389) is established.
           lifecycle:
             preStop:
               exec:
@@ -52,6 +51,8 @@ spec:
                   - -c
                   - sleep 5; while grep -qE ':138[89] [0-9A-F:]+ 01 ' /proc/net/tcp; do sleep 1; done
           volumeMounts:
-            - {name: config, mountPath: /etc/haproxy, readOnly: true}
+            - {name: config, mountPath: /etc/raftmgr-proxy, readOnly: true}
+            - {name: state, mountPath: /run/raftmgr-proxy}
       volumes:
         - {name: config, configMap: {name: {{ $name }}}}
+        - {name: state, emptyDir: {medium: Memory}}
