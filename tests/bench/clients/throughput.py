@@ -13,6 +13,7 @@ from shell import Failure, read_file, wait_for
 
 SHARE_MIN = 0.95
 CONNECT_S = 300
+FEW = 100  # sessions
 HAPROXY_PORT = 5000
 HAPROXY_CONFIG = """global
     maxconn {sessions}
@@ -32,8 +33,8 @@ def rate(primary: Node, address: tuple[str, int], sessions: int, seconds: int) -
     client = primary.cluster.client
     log = client.path("pgbench.log")
     open(log, "wb").close()
-    process = client.start([*pgbench(primary), "-h", address[0], "-p", str(address[1]), "-n", "-S", "-M", "prepared",
-                            "-c", str(sessions), "-T", "86400", "-P", "1"], "pgbench.log", "clients")
+    process = client.start(["env", "PGSSLMODE=disable", *pgbench(primary), "-h", address[0], "-p", str(address[1]), "-n", "-S",
+                            "-M", "prepared", "-c", str(sessions), "-T", "86400", "-P", "1"], "pgbench.log", "clients")
 
     def measured() -> float:
         """Leaves out the time until the sessions have run two statements each on average, and one report more."""
@@ -42,7 +43,7 @@ def rate(primary: Node, address: tuple[str, int], sessions: int, seconds: int) -
         done = 0.0
         while spans and done < 2 * sessions:
             done += spans.pop(0)[1]
-        spans = spans[1:] if sessions > 100 else spans
+        spans = spans[1:] if sessions > FEW else spans
         length = sum(span for span, _ in spans)
         return sum(count for _, count in spans) / length if length >= seconds - 0.1 else 0
     try:
@@ -70,6 +71,8 @@ def measure(contender: OurProxy, primary: Node, sizes: list[int], rounds: int, s
         rates: Rates = {route: [] for route in routes}
         for number in range(rounds):
             for route in list(routes)[::-1 if number % 2 else 1]:  # a drift of the machine's speed favours none
+                if route == "direct" and number and sessions > FEW:  # it is no part of the goal, and connecting takes long
+                    continue
                 rates[route].append(rate(primary, routes[route], sessions, seconds))
             print(f"{sessions} sessions:", *(f"{route} {found[-1]:.0f}" for route, found in rates.items()), file=sys.stderr)
         yield sessions, rates
