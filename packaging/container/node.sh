@@ -491,7 +491,8 @@ raftmgr_conf() {
     printf '%s\n' "${VALUE[RAFTMGR_SETTINGS]}"
 }
 
-# While it founds the cluster, a node has no HTTP port, and tells no proxy of itself. So none sends clients to a server that is about to restart.
+# While it founds the cluster, a node has no HTTP port, and tells no proxy of itself. So none sends clients to a server that is
+# about to restart.
 write_raftmgr_conf() {
     local text
     text=$(raftmgr_conf "$1")

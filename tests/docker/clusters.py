@@ -252,7 +252,9 @@ def mixed():
     """Nodes of 0.8.0 found a cluster with new ones, in both directions, and are updated."""
     for earlier in (("pg-0",), ("pg-1", "pg-2")):
         # The image of 0.8.0 lacks the example's locale, and its witness needs the cluster's secret.
-        services = {node: {"environment": {"POSTGRESQL_INITDB_ARGS": "", **EARLIER_WITNESS}} for node in OWN_NODES}
+        # Its server has no TLS, so a new node must consent to clone it.
+        variables = {"POSTGRESQL_INITDB_ARGS": "", "PGCHANNELBINDING": "prefer", **EARLIER_WITNESS}
+        services = {node: {"environment": variables} for node in OWN_NODES}
         with own_project(**{node: {**keys, "image": EARLIER_IMAGE if node in earlier else OWN_IMAGE}
                             for node, keys in services.items()}) as project:
             project.compose("up", "-d")
