@@ -13,10 +13,10 @@
 
 /* raftmgr's own sessions, without an age, and the transactions of clients. */
 #define SHORT_SQL                                                                                                      \
-    "SELECT pid, CASE WHEN application_name <> 'raftmgr'"                                                              \
+    "SELECT pid, CASE WHEN application_name !~ '^raftmgr'"                                                             \
     " THEN (extract(epoch FROM clock_timestamp() - xact_start) * 1000000)::bigint END"                                 \
     " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'"                                           \
-    " AND (application_name = 'raftmgr' OR xact_start IS NOT NULL)"
+    " AND (application_name ~ '^raftmgr' OR xact_start IS NOT NULL)"
 
 bool short_sessions_may_end(const struct action *action)
 {
