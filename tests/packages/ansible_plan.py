@@ -23,7 +23,7 @@ def seen(host, state, down):
               "format": 8, "compatibility": "0.6", "releases": ["0.9.0"] * 4}
     server = {"name": "shop", "major": "15", "directory": "/data", "runs": True, "debian_starts": False, "standby": member,
               "content": "fresh" if state in ("empty", "invited") else "data", "system": "7" if member else "8",
-              "of_cluster": member or state == "old disk"}
+              "of_cluster": member or state == "old disk", "sized": False}
     return {"configured": configured, "identity": [NODES[host]["id"], host, KINDS[host]], "joins": configured and not member,
             "source": {"host": host}, "has_block": False, "removed": False, "cloning": False, "stale": False, "durability": {},
             "cluster_id": "f" if state == "stranger" else "c" if member else "", "enabled": configured,
@@ -45,8 +45,8 @@ def plan(*states, older=False, status=None, **more):
 def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, archive=(None, "none"), **more):
     """The repository host r has a stanza of this system, without a backup. archive: the cluster's stanza and timeout."""
     clusters = {"shop": {"postgresql": 15, "nodes": NODES, "backup": {"host": "r"}, **more}}
-    stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"}, "system": system, "major": major, "backups": 0,
-              "timers": []}
+    stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"},
+              "repositories": {"1": {"system": system, "major": major, "backups": 0}}}
     looks = {}
     for host, state in {**dict(zip(NODES, states)), "r": "repository" if repository else "unseen"}.items():
         if state == "unseen":
@@ -57,22 +57,41 @@ def backup_plan(states, system="7", major="15", generation=0, foreign="", reposi
         if state == "member":
             nodes["shop"]["status"] |= {"generation": generation, "archiving": False, "drilled": False}
         looks[host] = json.dumps({"layout": asked["layout"], "packages": {}, "nodes": nodes, "pgbackrest": {
-            "key": f"key of {host}", "host_key": "x", "stanzas": dict.fromkeys(asked["stanzas"], stanza)}})
+            "key": f"key of {host}", "host_key": "x", "timers": [], "stanzas": dict.fromkeys(asked["stanzas"], stanza)}})
     return PLAN["plan"](clusters, looks)
 
 
-def tls_plan(states, certified="ab", active=True, foreign=False):
-    """The hosts of `certified` have a certificate, and trust only their own."""
-    clusters = {"shop": {"postgresql": 15, "nodes": NODES, "tls": True}}
+def tls_facts(host, kind):
+    """old: self-signed. announced: the node has the authority too. signed: by it. keyless: signed, but the authority is lost."""
+    certificate = f"<{host}>" if kind != "none" else ""
+    signed = kind in ("signed", "unloaded", "keyless")
+    return {"certificate": certificate, "anchor": "<ca>" if signed else certificate, "unloaded": kind == "unloaded",
+            "authority": "<ca>" if kind in ("announced", "signed", "unloaded") else "",
+            "trusted": "<ca>" if signed else {"none": "", "old": "<a><b>", "announced": "<a><b><ca>"}[kind],
+            "names": [f"DNS:{host}"] * bool(certificate) + ["DNS:localhost", "IP:127.0.0.1", "IP:::1"] * signed}
+
+
+def tls_plan(states, kinds=("old", "old"), active=True, foreign=False, proxy_file="", **more):
+    """With the key proxy, the host p is in the run unless `proxy_file`, its trusted.crt, is None."""
+    clusters = {"shop": {"postgresql": 15, "nodes": NODES, "tls": True, **more}}
     looks, down = {}, [host for host, state in zip(NODES, states) if state != "member"]
-    for host, state in zip(NODES, states):
-        certificate = f"<{host}>" if host in certified else ""
-        tls = {"certificate": certificate, "trusted": certificate, "foreign": foreign, "active": active and state == "member",
-               "login": {"user": "keeper"} if state == "member" else {}}
+    layout = PLAN["request"](clusters, "a", "", False)["layout"]
+    for host, state, kind in zip(NODES, states, (*kinds, "none")):
+        tls = tls_facts(host, kind) | {"foreign": foreign, "active": active and state == "member",
+                                       "login": {"user": "keeper"} if state == "member" else {}}
         if state != "unseen":
-            looks[host] = json.dumps({"layout": PLAN["request"](clusters, host, "", False)["layout"], "packages": {},
-                                      "nodes": {"shop": seen(host, state, down) | {"tls": tls}}})
-    return PLAN["plan"](clusters, looks)
+            looks[host] = {"layout": layout, "packages": {}, "nodes": {"shop": seen(host, state, down) | {"tls": tls}}}
+    if "proxy" in more and proxy_file is not None:
+        packages = {name: {"present": bool(proxy_file), "older": False, "unfinished": False, "wanted": wanted}
+                    for name, wanted in PLAN["request"](clusters, "p", "", False)["packages"].items()}
+        looks["p"] = {"layout": layout, "packages": packages, "nodes": {},
+                      "proxies": {"shop": {"configured": bool(proxy_file), "trusted": proxy_file, "runs": bool(proxy_file),
+                                           "addresses": [["127.0.0.1", "7432"], ["127.0.0.1", "7433"]]}}}
+    return PLAN["plan"](clusters, {host: json.dumps(look) for host, look in looks.items()})
+
+
+def tls_steps(made):
+    return {step: "".join(sorted(made[step])) for step in ("authorize", "share", "certify", "trust", "disown") if made[step]}
 
 
 def all_plans():
@@ -163,6 +182,7 @@ class Plan(unittest.TestCase):
 
 
 class Backups(unittest.TestCase):
+    S3 = {"bucket": "b", "endpoint": "e", "region": "r", "secret": "word"}
     ALL = ("member", "member", "member")
 
     def test_archives_only_to_a_stanza_of_this_system(self):
@@ -209,15 +229,27 @@ class Backups(unittest.TestCase):
         self.assertTrue(made["refused"] and not made["join"])
 
     def test_only_the_repository_host_gets_its_secrets(self):
-        cluster = {"backup": {"host": "r", "options": {"repo1-cipher-pass": "word", "delta": True}}}
+        cluster = {"backup": {"host": "r", "options": {"repo1-cipher-pass": "word", "repo2-path": "/word", "delta": True}}}
         made = backup_plan(self.ALL, **cluster)
         self.assertNotIn("word", json.dumps(made))
         texts = {host: TEXT["pgbackrest_lines"](cluster, steps[0]) for host, steps in made["access"].items()}
         self.assertEqual([host for host, text in texts.items() if "word" in text], ["r"])
         self.assertIn("delta=y\n", texts["a"])
 
+    def test_a_second_repository_is_named_as_unused(self):
+        for option, notes in (("repo2-type", 1), ("repo1-type", 0)):
+            self.assertEqual(len(backup_plan(self.ALL, backup={"host": "r", "options": {option: "s3"}})["notes"]), notes)
+
+    def test_without_a_host_each_node_has_the_timers_and_the_primary_begins(self):
+        made = backup_plan(self.ALL, repository=False, backup={"s3": self.S3})
+        self.assertEqual({host: steps[0]["first"] for host, steps in made["schedule"].items()}, {"a": [], "b": [1]})
+        self.assertEqual(list(made["access"]), ["a", "b"])
+        self.assertFalse(backup_plan(("member", "unseen", "member"), repository=False, backup={"s3": self.S3})["schedule"])
+
     def test_mistakes_in_the_variables(self):
-        for wrong, words in (({"backup": {}}, "needs host"), ({"backup": {"host": "a"}}, "choose another"),
+        for wrong, words in (({"backup": {}}, "needs host"), ({"backup": {"s3": {"bucket": "b"}}}, "endpoint"),
+                             ({"backup": {"s3": self.S3, "host": "r"}}, "without"),
+                             ({"backup": {"host": "a"}}, "choose another"),
                              ({"backup": {"host": "r", "path": "here"}}, "absolute"),
                              ({"backup": {"host": "r", "options": {"pg1-path": "/"}}}, "set by the role"),
                              ({"parameters": {"archive_command": "true"}}, "remove archive_mode")):
@@ -234,15 +266,15 @@ class Tls(unittest.TestCase):
             self.assertFalse(any(steps[0]["defaults"] for steps in made["configure"].values()))
 
     def test_a_founder_verifies_only_after_its_server_has_the_certificate(self):
-        made = tls_plan(("empty",) * 3, certified="")
-        self.assertEqual((list(made["certify"]), made["found"]["a"][0]["defaults"], made["encrypt"]), (["a", "b"], {}, {}))
+        made = tls_plan(("empty",) * 3, ("none", "none"))
+        self.assertEqual((tls_steps(made), made["found"]["a"][0]["defaults"], made["encrypt"]), ({"authorize": "a"}, {}, {}))
         made = tls_plan(self.ALL, active=False)
         self.assertEqual(list(made["encrypt"]), ["b"])
         self.assertEqual([host for host, steps in made["configure"].items() if steps[0]["defaults"]], ["a", "b"])
 
-    def test_a_new_node_is_trusted_and_logs_in_like_the_others(self):
+    def test_a_new_node_logs_in_like_the_others(self):
         made = tls_plan(("empty", "member", "member"))
-        self.assertEqual({host: steps[0]["certificates"] for host, steps in made["trust"].items()}, dict.fromkeys("ab", "<a><b>"))
+        self.assertIn("locked out", made["notes"][0])
         self.assertRegex(made["join"]["a"][0]["defaults"]["conninfo"], "^host=a .*user=keeper .*sslmode=verify-full")
         self.assertIn("sslmode=verify-full", made["join"]["a"][0]["clone"][-1])
 
@@ -250,7 +282,7 @@ class Tls(unittest.TestCase):
         made = tls_plan(("unseen", "member", "member"))
         self.assertFalse(made["refused"] or made["trust"])
         self.assertIn("verify-full", made["configure"]["b"][0]["defaults"]["conninfo"])
-        for facts in ({"active": False}, {"certified": "a"}):
+        for facts in ({"active": False}, {"kinds": ("old", "none")}):
             made = tls_plan(("unseen", "member", "member"), **facts)
             self.assertTrue(made["refused"] and not made["encrypt"] and not made["configure"])
 
@@ -259,6 +291,89 @@ class Tls(unittest.TestCase):
         for wrong in ({"parameters": {"ssl_cert_file": "x"}}, {"node_settings": {"conninfo": "x"}}):
             with self.assertRaisesRegex(ValueError, "tls "):
                 plan(tls=True, **wrong)
+
+    def test_only_the_second_step_replaces_a_self_signed_certificate(self):
+        for kinds, more, steps in ((("old", "old"), {}, {}),
+                                   (("old", "old"), {"proxy": {"hosts": ["p"]}}, {"trust": "p"}),
+                                   (("none", "old"), {}, {"certify": "a"}),
+                                   (("old", "old"), {"authority": "announce"}, {"authorize": "a"}),
+                                   (("announced", "old"), {"authority": "announce"}, {"share": "b", "trust": "b"}),
+                                   (("announced", "announced"), {"authority": "announce"}, {}),
+                                   (("announced", "announced"), {}, {}),
+                                   (("announced", "announced"), {"authority": "sign"}, {"certify": "ab"}),
+                                   (("unloaded", "signed"), {}, {"certify": "a"}),
+                                   (("signed", "signed"), {"authority": "sign"}, {}),
+                                   (("keyless", "keyless"), {}, {}),
+                                   (("keyless", "keyless"), {"authority": "announce"}, {"authorize": "a"})):
+            made = tls_plan(self.ALL, kinds, **more)
+            self.assertEqual((tls_steps(made), made["refused"]), (steps, []), (kinds, more))
+
+    def test_the_authority_signs_only_after_all_hosts_trust_it(self):
+        proxy = {"proxy": {"hosts": ["p"]}}
+        for kinds, more, refused in ((("old", "old"), {}, True), (("announced", "old"), {}, True),
+                                     (("announced",) * 2, {**proxy, "proxy_file": "<a><b>"}, True),
+                                     (("announced",) * 2, {**proxy, "proxy_file": None}, True),
+                                     (("announced",) * 2, {**proxy, "proxy_file": "<a><b><ca>"}, False)):
+            made = tls_plan(self.ALL, kinds, authority="sign", **more)
+            self.assertEqual((bool(made["refused"]), bool(tls_steps(made))), (refused, not refused))
+
+    def test_only_nodes_with_data_keep_the_authority(self):
+        made = tls_plan(("empty", "member", "member"), ("none", "signed"), proxy={"hosts": ["p"]}, proxy_file="<ca>")
+        self.assertEqual((tls_steps(made), made["share"]["a"][0]["holder"], made["notes"]),
+                         ({"share": "a", "certify": "ab"}, "b", []))
+        self.assertEqual(made["certify"]["a"][0]["names"], "DNS:a,DNS:localhost,IP:127.0.0.1,IP:::1,DNS:p")
+        leaves = {**NODES, "a": {"id": 1, "state": "absent"}}
+        self.assertEqual(tls_steps(tls_plan(self.ALL, ("signed", "signed"), nodes=leaves)), {"disown": "a"})
+        self.assertEqual(tls_steps(tls_plan(self.ALL, ("signed", "keyless"), nodes=leaves)), {"share": "b"})
+
+
+class Applications(unittest.TestCase):
+    ALL = ("member", "member", "member")
+
+    def test_the_host_of_a_proxy_gets_no_server(self):
+        made = tls_plan(("empty",) * 3, ("none", "none"), proxy={"hosts": ["p"], "pgbouncer": ["app"]})
+        self.assertEqual([each["name"] for each in made["install"]["p"]["apt"]], [["raftmgr"], ["pgbouncer"]])
+        self.assertFalse(made["install"]["p"]["postgresql"] or made["proxy"])
+
+    def test_the_address_has_a_mode_that_the_certificates_pass(self):
+        for kind, mode in (("old", "verify-ca"), ("signed", "verify-full")):
+            made = tls_plan(self.ALL, (kind, kind), proxy={"hosts": ["p"]}, proxy_file="<ca>")
+            self.assertIn(f"host=127.0.0.1 port=7432 sslmode={mode} ", made["addresses"][0])
+
+    def test_check_mode_names_a_proxy_that_would_change(self):
+        for more, changes in (({}, False), ({"port": "7432"}, False), ({"listen": "*"}, True), ({"pgbouncer": ["app"]}, True)):
+            made = tls_plan(self.ALL, proxy={"hosts": ["p"], **more}, proxy_file="<a><b>")
+            self.assertEqual(made["todo"], ["shop: set up the proxy on p"] * changes)
+
+    def test_a_proxy_is_removed_only_on_request_and_without_the_cluster(self):
+        self.assertFalse(tls_plan(self.ALL, proxy={"hosts": ["p"]}, proxy_file="<ca>")["unproxy"])
+        self.assertEqual(list(tls_plan(("unseen",) * 3, proxy={"absent": ["p"]}, proxy_file="<ca>")["unproxy"]), ["p"])
+
+    def test_only_the_primary_creates_users(self):
+        self.assertEqual(list(plan(*self.ALL, users={"app": {"password": "word"}})["provide"]), ["b"])
+        self.assertFalse(plan("member", "unseen", "member", users={"app": None})["provide"])
+        self.assertNotIn("word", json.dumps(plan(*self.ALL, users={"app": {"password": "word"}})))
+
+    def test_a_new_server_is_sized_like_the_others_or_on_request(self):
+        node = PLAN["read_node"]("shop", {"postgresql": 15, "nodes": NODES}, "a") | seen("a", "empty", []) | {"memory_mb": 4096}
+        node["server"] |= {"name": None, "content": "none"}
+        for others, asked, sized in (([], None, True), ([], False, False), ([False], None, False), ([False], True, True),
+                                     ([True], None, True)):
+            members = [{"cluster_id": "c", "server": {"sized": each}} for each in others]
+            cluster = PLAN["Cluster"](members, [], False, {}, sizes=asked)
+            self.assertEqual("--pgoption=shared_buffers=1024MB" in PLAN["setup"](cluster, node)["create"], sized)
+
+    def test_mistakes_in_the_variables(self):
+        for wrong, words in (({"proxy": {}}, "needs hosts"), ({"proxy": {"hosts": "p"}}, "wrong type"),
+                             ({"proxy": {"hosts": ["p"], "absent": ["p"]}}, "twice"), ({"proxy": {"hosts": [1]}}, "names"),
+                             ({"proxy": {"hosts": ["p"], "read_port": 7432}}, "same port"),
+                             ({"proxy": {"hosts": ["a"], "port": 5432}}, "same port"),
+                             ({"proxy": {"hosts": ["p"], "port": 80}}, "between"), ({"authority": "sign"}, "needs tls"),
+                             ({"users": {"app": {"password": 1}}}, "wrong type"), ({"users": {"app": {"password": ""}}}, "empty"),
+                             ({"users": {"repmgr": None}}, "role password"), ({"databases": {"x" * 64: None}}, "63 bytes")):
+            with self.assertRaisesRegex(ValueError, words):
+                plan(**wrong)
+        self.assertFalse(plan(*self.ALL, proxy={"hosts": ["p"], "port": 5432})["refused"])
 
 
 if __name__ == "__main__":

@@ -23,7 +23,7 @@ meets_checklist() {
     on db1 "rmctl config export >before; rmctl config set timeouts vm; rmctl config export | cmp - before"
     for host in db1 db2; do
         [ "$(ask $host "SHOW data_checksums; SHOW archive_mode; SHOW archive_timeout" | xargs)" = "on on 1min" ]
-        on $host "systemctl is-active raftmgr-drill.timer; grep '^host shop app' /etc/postgresql/*/*/pg_hba.conf"
+        on $host "systemctl is-active raftmgr-drill.timer; grep -E '^host(ssl)? shop app' /etc/postgresql/*/*/pg_hba.conf"
     done
     ask db2 "SHOW restore_command" | grep 'pgbackrest --stanza=main archive-get'
     on db1 "rmctl status --json" | python3 -c 'import json, sys; sys.exit(not json.load(sys.stdin)["drill"]["passed"])'

@@ -5,6 +5,7 @@ It runs before raftmgr is installed, too. Its output is in Ansible's log, so it 
 Root itself only asks for names and attributes. Files that another user controls are read by a process of that user, and
 so are those of rmctl, pg_lsclusters and pgBackRest.
 """
+import ipaddress
 import json
 import os
 import pwd
@@ -25,6 +26,7 @@ PGBACKREST = Path("/etc/pgbackrest")
 NOBODY = 65534
 LINKS_MAX = 40
 PLAIN_OPTION = r"(host|port|user|dbname|connect_timeout|sslmode|sslrootcert)=[\w.:/-]+"
+CERTIFICATE = r"-+BEGIN CERTIFICATE-+\n[A-Za-z0-9+/=\n]+-+END CERTIFICATE-+\n"
 DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
 
 
@@ -35,7 +37,7 @@ def uid_of(name: str) -> int:
         return NOBODY
 
 
-def run(words: tuple[str, ...], uid: int) -> "subprocess.CompletedProcess[bytes]":
+def run(words: tuple[str, ...], uid: int, text: str = "") -> "subprocess.CompletedProcess[bytes]":
     """The program has only this user's IDs, and neither root's terminal nor its descriptors."""
     environment = {**os.environ, "LC_ALL": "C"}
     gid, groups = NOBODY, []
@@ -45,7 +47,7 @@ def run(words: tuple[str, ...], uid: int) -> "subprocess.CompletedProcess[bytes]
         environment |= {"HOME": user.pw_dir, "USER": user.pw_name, "LOGNAME": user.pw_name}
     except KeyError:
         pass
-    return subprocess.run(words, capture_output=True, check=False, timeout=120, stdin=subprocess.DEVNULL, env=environment,
+    return subprocess.run(words, capture_output=True, check=False, timeout=120, input=text.encode(), env=environment,
                           user=uid, group=gid, extra_groups=groups, start_new_session=True, cwd="/")
 
 
@@ -127,6 +129,7 @@ def server(node: Json, configured: str) -> Json:
         "system": str(int.from_bytes(read_bytes(control)[:8], sys.byteorder)) if control.exists() else None,
         "standby": (directory / "standby.signal").exists(),
         "of_cluster": (directory / "raftmgr.id").exists(),
+        "sized": "effective_cache_size" in found.get("config", {}),
     }
 
 
@@ -155,20 +158,49 @@ def status(node: Json) -> Json:
     }
 
 
+def x509(certificate: str, *options: str) -> str:
+    return run(("openssl", "x509", "-noout", *options), NOBODY, certificate).stdout.decode(errors="replace")
+
+
+def anchor(certificate: str, known: str) -> str:
+    """The certificate of its issuer: itself, or one of the known ones."""
+    issuer = x509(certificate, "-issuer_hash")
+    return next((each for each in (certificate, *re.findall(CERTIFICATE, known)) if x509(each, "-subject_hash") == issuer), "")
+
+
+def alternative_names(certificate: str) -> list[str]:
+    found = re.findall(r"(DNS|IP Address):([^,\s]+)", x509(certificate, "-ext", "subjectAltName"))
+    return [f"DNS:{name}" if kind == "DNS" else f"IP:{ipaddress.ip_address(name)}" for kind, name in found]
+
+
 def tls(directory: str, conninfo: str, exported: Json) -> Json:
     """The certificate goes into a file of the other hosts. Other options of conninfo may be secrets, and are not shown."""
     certificate = read(Path(directory, "server.crt"))
-    if certificate and not re.fullmatch(r"-+BEGIN CERTIFICATE-+\n[A-Za-z0-9+/=\n]+-+END CERTIFICATE-+\n", certificate):
+    if certificate and not re.fullmatch(CERTIFICATE, certificate):
         sys.exit(f"{directory}/server.crt is not a single certificate")
+    authority = "".join(re.findall(CERTIFICATE, read(Path(directory, "authority.pem")))[:1])     # without its key
+    trusted = read(Path(directory, "trusted.crt"))
     foreign = not all(re.fullmatch(PLAIN_OPTION, word, re.ASCII) for word in conninfo.split())
     wanted = {"ssl": "on", "ssl_cert_file": f"{directory}/server.crt", "ssl_key_file": f"{directory}/server.key"}
     return {
         "certificate": certificate,
-        "trusted": read(Path(directory, "trusted.crt")),
+        "trusted": trusted,
+        "authority": authority,
+        "anchor": certificate and anchor(certificate, authority + trusted),
+        "names": alternative_names(certificate) if certificate else [],
+        "unloaded": Path(directory, "unloaded").exists(),
         "foreign": foreign,
         "login": {} if foreign else dict(re.findall(r"\b(user|dbname|connect_timeout)=(\S+)", conninfo)),
         "active": all(exported.get(f"postgresql.{name}") == f"'{value}'" for name, value in wanted.items()),
     }
+
+
+def memory_mb() -> int:
+    """A container may have less than its machine."""
+    limit = Path("/sys/fs/cgroup/memory.max")
+    allowed = limit.read_text(encoding="ascii").strip() if limit.exists() else ""
+    total = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE")
+    return min(total, int(allowed) if allowed.isdigit() else total) >> 20
 
 
 def instance(node: Json) -> Json:
@@ -208,28 +240,37 @@ def instance(node: Json) -> Json:
     }
 
 
-def stanza(name: str, is_repository: bool) -> Json:
+def repository(info: Json, number: int) -> Json:
     """`system` and `major` are those of the stanza's newest server, and `backups` counts only the backups of that."""
+    newest: Json = max((row for row in info["db"] if row["repo-key"] == number), key=lambda row: int(row["id"]), default={})
+    return {"system": str(newest.get("system-id", "")), "major": newest.get("version"),
+            "backups": sum(row["database"] == {"id": newest.get("id"), "repo-key": number} for row in info["backup"])}
+
+
+def stanza(name: str, is_repository: bool) -> Json:
     own = PGBACKREST / "conf.d" / f"{name}.conf"
     files = [Path("/etc/pgbackrest.conf"), PGBACKREST / "pgbackrest.conf", *sorted(PGBACKREST.glob("conf.d/*.conf"))]
     is_own = read(own).startswith("# Written by the Ansible role")
     options = pairs(read(own), "=")
     info: Json = {}
     if is_repository and is_own:
-        said = output("pgbackrest", f"--stanza={name}", "--output=json", "info", uid=uid_of("postgres"))
+        said = output("pgbackrest", f"--stanza={name}", "--io-timeout=10", "--output=json", "info", uid=uid_of("postgres"))
         info = json.loads(said)[0] if said.startswith("[{") else {}
-    history: list[Json] = [row for row in info.get("db", []) if row["repo-key"] == 1]
-    newest = max(history, key=lambda row: int(row["id"])) if history else {}
     return {
         "configured": is_own,
         "foreign": next((str(path) for path in files if f"[{name}]" in read(path).split() and not (is_own and path == own)), ""),
         "servers": {value: options.get(key.replace("host", "path")) for key, value in options.items()
                     if re.fullmatch(r"pg\d+-host", key)},
-        "timers": [path.stem.partition("@")[2] for path in Path("/etc/systemd/system").glob(f"pgbackrest-{name}@*.timer")],
-        "system": str(newest.get("system-id", "")),
-        "major": newest.get("version"),
-        "backups": sum(row["database"]["id"] == newest.get("id") for row in info.get("backup", [])),
+        "repositories": {row["key"]: repository(info, row["key"]) for row in info.get("repo", [])},
     }
+
+
+def proxy(name: str, tls_directory: str) -> Json:
+    config = read(Path(f"/etc/raftmgr-proxy/{name}.conf"))
+    unit = pairs(output("systemctl", "show", "-p", "ActiveState,UnitFileState", f"raftmgr-proxy@{name}"), "=") if config else {}
+    return {"configured": bool(config), "runs": unit == {"ActiveState": "active", "UnitFileState": "enabled"},
+            "addresses": re.findall(r"^\w+_listen = '\[?(.*?)]?:(\d+)'$", config, re.MULTILINE),
+            "trusted": read(Path(tls_directory, "trusted.crt"))}
 
 
 def public_key(*paths: Path) -> str:
@@ -242,15 +283,18 @@ def public_key(*paths: Path) -> str:
 
 def main() -> None:
     request = json.loads(sys.argv[1])
-    if (request["nodes"] or request["stanzas"]) and not shutil.which("apt-get"):
+    if request["packages"] and not shutil.which("apt-get"):
         sys.exit("the role raftmgr needs Debian, and this host has no apt-get")
+    servers = sum(not node["witness"] and not node["absent"] for node in request["nodes"])
     print(json.dumps({
         "layout": request["layout"],
         "packages": {name: package(name, wanted) | {"wanted": wanted} for name, wanted in request["packages"].items()},
-        "nodes": {node["cluster"]: instance(node) for node in request["nodes"]},
+        "nodes": {node["cluster"]: instance(node) | {"memory_mb": memory_mb() // (servers or 1)} for node in request["nodes"]},
+        "proxies": {name: proxy(name, directory) for name, directory in request["proxies"].items()},
         "pgbackrest": {
             "key": public_key(PGBACKREST / "raftmgr/key.pub"),
             "host_key": public_key(*(Path(f"/etc/ssh/ssh_host_{kind}_key.pub") for kind in ("ed25519", "ecdsa", "rsa"))),
+            "timers": [path.name for path in Path("/etc/systemd/system").glob("pgbackrest-*@*.timer")],
             "stanzas": {name: stanza(name, is_repository) for name, is_repository in request["stanzas"].items()},
         },
     }))

@@ -12,11 +12,20 @@ from typing import Any
 Json = dict[str, Any]
 
 STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report",
-         "access", "stanza", "archive", "schedule", "drill", "certify", "trust", "encrypt")
+         "access", "stanza", "archive", "schedule", "drill", "authorize", "share", "certify", "trust", "encrypt", "disown",
+         "provide", "proxy", "unproxy")
 CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
-                      "settings": dict, "parameters": dict, "hba": list, "backup": dict, "tls": bool}
+                      "settings": dict, "parameters": dict, "hba": list, "backup": dict, "tls": bool, "authority": str,
+                      "proxy": dict, "users": dict, "databases": dict, "size_memory": bool}
+PROXY_KEYS: Json = {"hosts": list, "absent": list, "listen": str, "port": int, "read_port": int, "pgbouncer": list,
+                    "names": list}
+PROXY_DEFAULTS: Json = {"hosts": [], "absent": [], "listen": "127.0.0.1", "port": 7432, "pgbouncer": [], "names": []}
+LOOPBACK = ("localhost", "127.0.0.1", "::1")
+WILDCARDS = ("0.0.0.0", "::", "*")
+OBJECT_KEYS: Json = {"users": {"password": str}, "databases": {"owner": str, "extensions": list}}
 BACKUP_KEYS: Json = {"host": str, "address": str, "path": str, "retention": int, "full": str, "differential": str,
-                     "drill": bool, "options": dict}
+                     "drill": bool, "options": dict, "s3": dict}
+S3_KEYS: Json = {"bucket": str, "endpoint": str, "region": str, "key": str, "secret": str, "path": str, "passphrase": str}
 BACKUP_DEFAULTS: Json = {"path": "/var/lib/pgbackrest", "retention": 2, "full": "Sun 01:00", "differential": "Mon..Sat 01:00",
                          "drill": True}
 NODE_KEYS: Json = {"id": int, "witness": bool, "state": str, "name": str, "address": str, "data_directory": str,
@@ -40,15 +49,32 @@ def names(nodes: list[Json]) -> str:
     return ", ".join(node["host"] for node in nodes)
 
 
+def tls_directory(cluster: str) -> str:
+    return f"/etc/ssl/raftmgr/{cluster}"
+
+
 # -- the variables ------------------------------------------------------------------------------------------------------------
 
 def check_keys(where: str, given: Any, known: Json, required: tuple[str, ...]) -> None:
-    require(isinstance(given, dict) and all(given.get(key) for key in required), f"{where} needs {' and '.join(required)}")
+    require(isinstance(given, dict) and all(given.get(key) for key in required),
+            f"{where} needs {' and '.join(required) or 'keys with values'}")
     for key, value in given.items():
         require(key in known, f"{where}.{key} is unknown: the keys are {', '.join(known)}")
         # Ansible makes a text of a number that a template gives.
         require(str(value).isdigit() and int(value) > 0 if known[key] is int else isinstance(value, known[key]),
                 f"{where}.{key} has a wrong type or value" + (": put it in quotes" if isinstance(value, float) else ""))
+        require(known[key] is not list or key == "hba" or all(each and isinstance(each, str) for each in value),
+                f"{where}.{key} is not a list of names")
+
+
+def check_objects(where: str, cluster: Json) -> None:
+    for kind, known in OBJECT_KEYS.items():
+        for name, given in cluster.get(kind, {}).items():
+            require(isinstance(name, str) and name.isprintable() and 0 < len(name.encode()) < 64,
+                    f"{where}.{kind}: a name is a text of up to 63 bytes")
+            check_keys(f"{where}.{kind}.{name}", {} if given is None else given, known, ())
+            require("" not in (given or {}).values(), f"{where}.{kind}.{name} has an empty value")
+    require("repmgr" not in cluster.get("users", {}), f"{where}.users cannot have repmgr: use rmctl role password")
 
 
 def read_node(name: str, cluster: Json, host: str) -> Json:
@@ -70,7 +96,7 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
         "witness": given.get("witness", False), "absent": given.get("state") == "absent", "has_settings": bool(settings),
         "priority": int(priority) if priority.isdecimal() else DEFAULT_PRIORITY,
         # A certificate is made before rmctl init, which therefore must not detect another address.
-        "address": given.get("address", host if tls else None), "tls_directory": f"/etc/ssl/raftmgr/{name}" if tls else "",
+        "address": given.get("address", host if tls else None), "tls_directory": tls_directory(name) if tls else "",
         "port": int(cluster.get("port", 5432)), "peer_port": cluster.get("peer_port"),
         "major": major, "minor": version if version != major else "", "server_name": server,
         "data_directory": given.get("data_directory", f"/var/lib/postgresql/{major}/{server}"),
@@ -91,6 +117,9 @@ def read_nodes(clusters: Json) -> list[Json]:
         require(re.fullmatch(r"\d+(\.\d+)?", str(cluster["postgresql"])), f'{where}.postgresql is not like 15 or "15.8"')
         require(not cluster.get("tls") or not {"ssl", "ssl_cert_file", "ssl_key_file"} & set(cluster.get("parameters", {})),
                 f"{where}.tls makes the certificates: remove ssl, ssl_cert_file and ssl_key_file from parameters")
+        require("authority" not in cluster or (cluster.get("tls") and cluster["authority"] in ("announce", "sign")),
+                f"{where}.authority is either announce or sign, and needs tls")
+        check_objects(where, cluster)
         own = [read_node(name, cluster, host) for host in cluster["nodes"]]
         for key in ("id", "name"):
             require(len({str(node[key]).lower() for node in own}) == len(own), f"{where}: two nodes have the same {key}")
@@ -105,10 +134,16 @@ def read_nodes(clusters: Json) -> list[Json]:
 
 
 def read_backup(name: str, cluster: Json, nodes: list[Json]) -> Json:
-    """Everything but the options, which may be secrets."""
+    """Everything but the options and s3, which have secrets. Without a repository host, `host` is empty."""
     where, given = f"raftmgr_clusters.{name}.backup", cluster["backup"]
-    check_keys(where, given, BACKUP_KEYS, ("host",))
-    require(not any(node["host"] == given["host"] and not node["witness"] and not node["absent"] for node in nodes),
+    check_keys(where, given, BACKUP_KEYS, ())
+    require(not {"host", "address", "path"} & set(given) if "s3" in given else given.get("host"),
+            f"{where} needs host, or s3 without host, address and path")
+    if "s3" in given:
+        check_keys(f"{where}.s3", given["s3"], S3_KEYS, ("bucket", "endpoint", "region"))
+        require(all(value.isprintable() for value in given["s3"].values()) and given["s3"].get("path", "/").startswith("/"),
+                f"{where}.s3 needs values of one line, and an absolute path")
+    require(not any(node["host"] == given.get("host") and not node["witness"] and not node["absent"] for node in nodes),
             f"{where}.host has a node with data of this cluster, and would lose the backups together with it: choose another")
     require(not {"archive_mode", "archive_command", "archive_library"} & set(cluster.get("parameters", {})),
             f"{where} sets up archiving: remove archive_mode, archive_command and archive_library from parameters")
@@ -116,7 +151,9 @@ def read_backup(name: str, cluster: Json, nodes: list[Json]) -> Json:
         require(re.fullmatch(r"[a-z0-9-]+", str(key)) and "\n" not in str(value), f"{where}.options.{key} is not a valid option")
         require(not re.fullmatch(r"pg\d+-(host|path|port)|repo1-(host|path|retention-full)|cmd-ssh", key),
                 f"{where}.options.{key} is set by the role: use host, path and retention")
-    backup = {**BACKUP_DEFAULTS, "address": given["host"], **{key: given[key] for key in given if key != "options"}}
+    backup = {**BACKUP_DEFAULTS, "host": "", "address": given.get("host"), "repositories": [1],
+              "unused": any(re.match(r"repo(?!1-)\d", key) for key in given.get("options", {})),
+              **{key: given[key] for key in given if key not in ("options", "s3")}}
     require(backup["path"].startswith("/") and backup["full"], f"{where} needs an absolute path, and a time for full")
     stanza = "main" if name == "default" else name
     return {**backup, "stanza": stanza, "archive_command": f"pgbackrest --stanza={stanza} archive-push %p"}
@@ -129,8 +166,30 @@ def read_backups(clusters: Json, nodes: list[Json]) -> Json:
     return backups
 
 
-def digest(nodes: list[Json], backups: Json) -> str:
-    return hashlib.sha256(json.dumps([nodes, backups]).encode()).hexdigest()[:16]
+def read_proxies(clusters: Json, nodes: list[Json]) -> Json:
+    proxies = {}
+    ports = {(node["host"], node["port"]): f"PostgreSQL of {node['cluster']}" for node in nodes
+             if not node["witness"] and not node["absent"]}
+    for name, cluster in clusters.items():
+        if "proxy" not in cluster:
+            continue
+        where = f"raftmgr_clusters.{name}.proxy"
+        check_keys(where, cluster["proxy"], PROXY_KEYS, () if cluster["proxy"].get("absent") else ("hosts",))
+        proxy = proxies[name] = PROXY_DEFAULTS | cluster["proxy"]
+        first = int(proxy["port"])
+        proxy["ports"] = {"port": first, "read_port": int(proxy.get("read_port", first + 1)),
+                          **({"pgbouncer": first + 2} if proxy["pgbouncer"] else {})}
+        require(len({*proxy["hosts"], *proxy["absent"]}) == len(proxy["hosts"] + proxy["absent"]), f"{where} names a host twice")
+        for key, port in proxy["ports"].items():
+            require(1024 <= port < 65536, f"{where}.{key} is not between 1024 and 65535")
+            for host in proxy["hosts"]:
+                other = ports.setdefault((host, port), f"{where}.{key}")
+                require(other == f"{where}.{key}", f"{other} and {where}.{key} have the same port on {host}")
+    return proxies
+
+
+def digest(*layout: Any) -> str:
+    return hashlib.sha256(json.dumps(layout).encode()).hexdigest()[:16]
 
 
 def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
@@ -145,13 +204,18 @@ def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
         if not node["witness"]:
             require(packages.setdefault(f"postgresql-{node['major']}", node["minor"]) == node["minor"],
                     f"the clusters on {host} ask for different minor versions of PostgreSQL {node['major']}")
+    proxies = read_proxies(clusters, nodes)
+    served = [proxy for proxy in proxies.values() if host in proxy["hosts"]]
+    packages |= {"raftmgr": raftmgr} if served else {}
     packages = {name: wanted or ("newest" if newest else "") for name, wanted in packages.items()}
     backups = read_backups(clusters, nodes)
     with_data = [node["cluster"] for node in own if not node["witness"] and not node["absent"]]
-    stanzas = {backup["stanza"]: backup["host"] == host for name, backup in backups.items()
+    stanzas = {backup["stanza"]: backup["host"] in (host, "") for name, backup in backups.items()
                if backup["host"] == host or name in with_data}
+    packages |= {"pgbouncer": ""} if any(proxy["pgbouncer"] for proxy in served) else {}
     # All hosts need the same version of pgBackRest, so an update of one host at a time would interrupt archiving.
-    return {"layout": digest(nodes, backups), "nodes": own, "stanzas": stanzas,
+    return {"layout": digest(nodes, backups, proxies), "nodes": own, "stanzas": stanzas,
+            "proxies": {name: tls_directory(name) for name, proxy in proxies.items() if host in proxy["hosts"] + proxy["absent"]},
             "packages": packages | ({"pgbackrest": ""} if stanzas else {})}
 
 
@@ -164,9 +228,15 @@ class Cluster:
     unseen: list[Json]
     imports: bool
     backup: Json
+    proxy: Json = field(default_factory=dict)
+    proxy_hosts: Json = field(default_factory=dict)     # what those in the run have seen
+    authority: str = ""
+    provides: bool = False
+    sizes: bool | None = None
     status: Json = field(default_factory=dict)
     steps: list[Json] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
+    addresses: list[str] = field(default_factory=list)
     refused: list[str] = field(default_factory=list)
 
     def add(self, step: str, node: Json, text: str = "", **more: Any) -> None:
@@ -223,7 +293,14 @@ def check_host(node: Json) -> None:
                 f"the server on {host} is PostgreSQL {server['major']}, not {node['major']}: correct postgresql or port")
 
 
-def setup(node: Json) -> Json:
+def memory_options(node: Json) -> list[str]:
+    """They go into the host's postgresql.conf, so that they follow each host, and `parameters` override them."""
+    sizes = {"shared_buffers": max(node["memory_mb"] // 4, 128), "effective_cache_size": node["memory_mb"] * 3 // 4,
+             "maintenance_work_mem": min(max(node["memory_mb"] // 16, 64), 1024)}
+    return [f"--pgoption={name}={size}MB" for name, size in sizes.items()]
+
+
+def setup(cluster: Cluster, node: Json) -> Json:
     """The commands that make server and raftmgr.conf; empty where these exist."""
     server = node["server"]
     if node["configured"]:
@@ -233,6 +310,10 @@ def setup(node: Json) -> Json:
         require(server["content"] == "none",
                 f"{server['directory']} on {node['host']} is not empty, and is no server of Debian on port {node['port']}")
         create = ["pg_createcluster", node["major"], node["server_name"], f"--port={node['port']}"]
+        # A new node of an existing cluster follows the others.
+        members = [each["server"] for each in cluster.nodes if each["cluster_id"] and each["server"]]
+        if all(each["sized"] for each in members) if cluster.sizes is None else cluster.sizes:
+            create += memory_options(node)
         # Only without --datadir does Debian give the folder above to postgres, who renames the data at a clone.
         if server["directory"] != f"/var/lib/postgresql/{node['major']}/{node['server_name']}":
             create.append(f"--datadir={server['directory']}")
@@ -255,10 +336,10 @@ def plan_founding(cluster: Cluster) -> None:
     server = founder["server"]
     unit = f"postgresql@{founder['major']}-{server['name'] or founder['server_name']}.service"
     start = [] if server["runs"] else ["systemctl", "start", unit]
-    cluster.add("found", founder, f"found it on {founder['host']}", start=start, **setup(founder))
+    cluster.add("found", founder, f"found it on {founder['host']}", start=start, **setup(cluster, founder))
     for node in cluster.present():
         if node is not founder:
-            cluster.add("later", node, f"join {node['host']}", **setup(node))
+            cluster.add("later", node, f"join {node['host']}", **setup(cluster, node))
 
 
 def clone_command(cluster: Cluster, node: Json, contact: Json) -> list[str]:
@@ -289,7 +370,7 @@ def plan_join(cluster: Cluster, node: Json, contact: Json) -> None:
         register += ["--join"] if node["configured"] else []
     cluster.add("join", node, f"{'replace' if member and invite else 'join'} {node['host']}", contact=contact["host"],
                 distrusted=bool(member.get("untrusted")), invite=invite, clone=clone_command(cluster, node, contact),
-                register=register, directory=node["server"].get("directory"), **setup(node))
+                register=register, directory=node["server"].get("directory"), **setup(cluster, node))
 
 
 def plan_membership(cluster: Cluster, contact: Json | None) -> None:
@@ -347,7 +428,7 @@ def plan_existing(cluster: Cluster) -> None:
 def plan_contact(cluster: Cluster, contact: Json) -> None:
     steps = {step["step"] for step in cluster.steps}
     if contact["server"]["debian_starts"] and cluster.member(contact)["role"] == "primary":
-        cluster.add("found", contact, f"finish the founding on {contact['host']}", start=[], **setup(contact))
+        cluster.add("found", contact, f"finish the founding on {contact['host']}", start=[], **setup(cluster, contact))
     # A new node may need a rule of pg_hba.conf, and a removal a lower durability. A higher one needs the new nodes first.
     if (cluster.imports or cluster.backup) and steps & {"join", "remove"}:
         cluster.add("prepare", contact, imports=cluster.imports, kept=contact["durability"] if "join" in steps else {},
@@ -370,10 +451,10 @@ def address(node: Json) -> str:
 
 
 def plan_access(cluster: Cluster, hosts: Json) -> None:
-    """The repository host logs in to each node with data, and each of these logs in to it."""
+    """A repository host logs in to each node with data, and each of these logs in to it."""
     backup = cluster.backup
     nodes = [node for node in cluster.nodes + cluster.unseen if not node["witness"]]
-    known = hosts[backup["host"]]["stanzas"][backup["stanza"]]["servers"]
+    known = hosts[backup["host"]]["stanzas"][backup["stanza"]]["servers"] if backup["host"] else {}
     # Until its clone, a new node may run Debian's empty server. pgBackRest refuses a stanza with two primaries.
     founders = {step["host"] for step in cluster.steps if step["step"] == "found"}
     unrelated = {node["host"] for node in cluster.nodes if node["server"].get("runs") and not node["cluster_id"]} - founders
@@ -389,30 +470,32 @@ def plan_access(cluster: Cluster, hosts: Json) -> None:
                               for peer, at in peers.items() if hosts[peer]["key"]])
 
     reached = [node for node in cluster.present() if not node["witness"]]
-    add(backup["host"], {node["host"]: address(node) for node in reached}, servers=servers,
-        revoked=[node["host"] for node in nodes if node["absent"]])
+    if backup["host"]:
+        add(backup["host"], {node["host"]: address(node) for node in reached}, servers=servers,
+            revoked=[node["host"] for node in nodes if node["absent"]])
     for node in reached:
-        add(node["host"], {backup["host"]: backup["address"]}, revoked=[],
+        add(node["host"], {backup["host"]: backup["address"]} if backup["host"] else {}, revoked=[],
             servers=[{"port": node["port"], "path": node["server"]["directory"]}])
 
 
-def plan_stanza(cluster: Cluster, stanza: Json) -> bool:
-    """Returns whether the stanza accepts this cluster's WAL."""
-    host, name = cluster.backup["host"], cluster.backup["stanza"]
-    if stanza["system"] == cluster.status["system"]:
+def plan_stanza(cluster: Cluster, host: str, repositories: Json) -> bool:
+    """Returns whether the stanza accepts this cluster's WAL, in each repository."""
+    name = cluster.backup["stanza"]
+    others = [row for row in repositories.values() if row["system"] not in ("", cluster.status["system"])]
+    if not others and all(row["system"] for row in repositories.values()):
         return True
-    if not stanza["system"]:
+    if not others:
         cluster.add_on("stanza", host, f"create the stanza {name}, and take a backup", stanza=name, command="stanza-create")
-    elif cluster.status["generation"] and stanza["major"] != cluster.nodes[0]["major"]:
+    elif cluster.status["generation"] and all(row["major"] != cluster.nodes[0]["major"] for row in others):
         cluster.add_on("stanza", host, f"upgrade the stanza {name}, and take a backup", stanza=name, command="stanza-upgrade")
     else:
         cluster.refused.append(f"the stanza {name} on {host} belongs to another PostgreSQL system, so this cluster is not backed"
-                               " up. Restore from it with rmctl restore, or choose another backup.path")
+                               " up. Restore from it with rmctl restore, or choose another path")
     return False
 
 
-def plan_archiving(cluster: Cluster, contact: Json, stanza: Json) -> None:
-    """The stanza exists. The first backup needs archive_mode, and so the restart of the step `manage`."""
+def plan_archiving(cluster: Cluster, contact: Json) -> None:
+    """The stanza exists."""
     backup = cluster.backup
     wanted = {"archive_command": backup["archive_command"], "archive_mode": "always" if contact["archives_always"] else "on"}
     begins = contact["archives_to"] != backup["stanza"]
@@ -422,17 +505,40 @@ def plan_archiving(cluster: Cluster, contact: Json, stanza: Json) -> None:
     cluster.keep(wanted)
     if begins:
         cluster.add("archive", contact, "turn archiving on", parameters=[list(pair) for pair in wanted.items()])
-    if not stanza:
+
+
+def plan_schedule(cluster: Cluster, hosts: Json, runner: str, repositories: Json) -> None:
+    """The first backup needs archive_mode, and so the restart of the step `manage`. Without a host, each node has the timers."""
+    backup = cluster.backup
+    first = [number for number, row in repositories.items() if not row["backups"]]
+    facts = {"archiving": cluster.status["archiving"], "complete": cluster.is_complete()}
+    nodes = [node for node in cluster.nodes if node["cluster_id"] and not node["witness"]]
+    scheduled = [backup["host"]] if backup["host"] else [node["host"] for node in nodes if not node["absent"]]
+    for host in dict.fromkeys(scheduled + [node["host"] for node in nodes]):
+        timers = [kind for kind in ("full", "diff") if f"pgbackrest-{backup['stanza']}@{kind}.timer" in hosts[host]["timers"]]
+        if host in scheduled or timers:
+            cluster.add_on("schedule", host, "take the first backup" if first and host == runner else "", timers=timers,
+                           backup=backup if host in scheduled else backup | {"full": "", "differential": ""},
+                           port="" if backup["host"] else nodes[0]["port"], first=first if host == runner else [], **facts)
+    for node in nodes:
+        cluster.add("drill", node, timer=node["unit"].replace("raftmgrd", "raftmgr-drill", 1) + ".timer",
+                    on=backup["drill"] and not node["absent"], first=node is cluster.contact() and bool(first), **facts)
+
+
+def plan_repositories(cluster: Cluster, hosts: Json, contact: Json) -> None:
+    """The repository host runs pgBackRest's commands, or else the primary."""
+    backup = cluster.backup
+    runner = backup["host"] or (contact["host"] if cluster.member(contact)["role"] == "primary" else "")
+    if runner not in hosts:
+        cluster.notes.append(f"{backup['host'] or 'the primary'} is not in this run, so the backups are not checked")
+        if contact["archives_to"] == backup["stanza"]:
+            plan_archiving(cluster, contact)
         return
-    cluster.add_on("schedule", backup["host"], "" if stanza["backups"] else "take the first backup", backup=backup,
-                   first=not stanza["backups"], timers=stanza["timers"],
-                   archiving=cluster.status["archiving"], complete=cluster.is_complete())
-    for node in cluster.nodes:
-        if node["cluster_id"] and not node["witness"]:
-            cluster.add("drill", node, timer=node["unit"].replace("raftmgrd", "raftmgr-drill", 1) + ".timer",
-                        on=backup["drill"] and not node["absent"],
-                        first=node is contact and not stanza["backups"] and not cluster.status["drilled"],
-                        archiving=cluster.status["archiving"], complete=cluster.is_complete())
+    seen = hosts[runner]["stanzas"][backup["stanza"]]["repositories"]
+    repositories = {number: seen.get(str(number), {"system": ""}) for number in backup["repositories"]}
+    if plan_stanza(cluster, runner, repositories):
+        plan_archiving(cluster, contact)
+        plan_schedule(cluster, hosts, runner, repositories)
 
 
 def plan_backup(cluster: Cluster, hosts: Json) -> None:
@@ -442,20 +548,22 @@ def plan_backup(cluster: Cluster, hosts: Json) -> None:
     for each, stanza in stanzas.items():
         require(not stanza["foreign"], f"{stanza['foreign']} on {each} already has the stanza {name}: remove that section, or"
                                        " the key backup")
-        require(hosts[each]["host_key"], f"{each} has no SSH host key in /etc/ssh for pgBackRest: install openssh-server")
+        require(hosts[each]["host_key"] or not host,
+                f"{each} has no SSH host key in /etc/ssh for pgBackRest: install openssh-server")
     with_data = [step for step in cluster.steps if not step["witness"]]
-    if host in hosts:
+    if cluster.backup["unused"]:
+        cluster.notes.append("backup.options name a second repository, but the role sets up and backs up only repo1")
+    reached = not host or host in hosts
+    if reached:
         plan_access(cluster, hosts)
     else:
         require(not any(step["step"] in ("found", "join") for step in with_data),
                 f"a new node with data needs the repository host {host} in the run")
-        cluster.notes.append(f"the repository host {host} is not in this run, so the backups are not checked")
     for step in with_data:
-        if host in hosts or stanzas.get(step["host"], {}).get("configured"):
+        if reached or stanzas.get(step["host"], {}).get("configured"):
             step.update(configures=True, defaults={"restore_command": f'pgbackrest --stanza={name} archive-get %f "%p"'})
-    contact = cluster.contact()
-    if contact and (plan_stanza(cluster, stanzas[host]) if host in hosts else contact["archives_to"] == name):
-        plan_archiving(cluster, contact, stanzas.get(host, {}))
+    if contact := cluster.contact():
+        plan_repositories(cluster, hosts, contact)
 
 
 # -- verified replication -----------------------------------------------------------------------------------------------------
@@ -469,7 +577,7 @@ def alternative_name(host: str) -> str:
         return f"IP:{ipaddress.ip_address(host)}"
     except ValueError:
         require(re.fullmatch(r"[\w.-]+", host, re.ASCII), f"tls needs a host name or an IP address, not {host!r}")
-        return f"DNS:{host}"
+        return f"DNS:{host.lower()}"
 
 
 def verification(node: Json) -> str:
@@ -483,17 +591,79 @@ def verified_conninfo(node: Json, login: Json) -> str:
     return " ".join([*(f"{key}={value}" for key, value in options.items()), verification(node)])
 
 
-def plan_certificates(cluster: Cluster, nodes: list[Json]) -> None:
-    """Each node signs its own certificate and trusts those of all nodes, so there is no CA key to keep."""
-    trusted = "".join(node["tls"]["certificate"] for node in nodes)
+def wanted_names(cluster: Cluster, node: Json) -> list[str]:
+    """The proxy passes TLS through, so each server needs all names by which clients reach a proxy."""
+    proxy = PROXY_DEFAULTS | cluster.proxy
+    hosts = (certified_name(node), *LOOPBACK, *proxy["hosts"], *proxy["names"], proxy["listen"])
+    return list(dict.fromkeys(alternative_name(host) for host in hosts if host not in WILDCARDS))
+
+
+def lacks_names(cluster: Cluster, node: Json) -> bool:
+    return set(wanted_names(cluster, node)) != set(node["tls"]["names"])
+
+
+def is_signed(node: Json) -> bool:
+    """By the authority that the node has. `anchor` is the certificate that verifies the node's own."""
+    return bool(node["tls"]["authority"]) and node["tls"]["anchor"] == node["tls"]["authority"]
+
+
+def plan_trust(cluster: Cluster, nodes: list[Json], trusted: str) -> None:
+    found = {host: seen["trusted"] for host, seen in cluster.proxy_hosts.items() if host in cluster.proxy["hosts"]}
+    for host, text in (found | {node["host"]: node["tls"]["trusted"] for node in nodes}).items():
+        if trusted and text != trusted:
+            cluster.add_on("trust", host, f"renew the trusted certificates on {host}", certificates=trusted,
+                           directory=tls_directory(cluster.nodes[0]["cluster"]))
+
+
+def check_announced(cluster: Cluster, nodes: list[Json], authority: str) -> None:
+    """No server may show a certificate of the authority to a client that does not know it."""
+    unseen = [host for host in cluster.proxy.get("hosts", []) if host not in cluster.proxy_hosts]
+    require(not unseen, f"authority: sign needs the proxy's hosts in the run, but it lacks {', '.join(unseen)}")
+    files = [node["tls"]["trusted"] for node in nodes] + [seen["trusted"] for host, seen in cluster.proxy_hosts.items()
+                                                          if host in cluster.proxy["hosts"]]
+    require(authority and all(authority in text for text in files if text),
+            "authority: sign would lock clients out: run with authority: announce, and give them the new trusted.crt first")
+
+
+def plan_authority(cluster: Cluster, nodes: list[Json], holders: list[Json]) -> None:
+    """Each node with data keeps the authority, and no other host."""
     for node in nodes:
-        if not node["tls"]["certificate"]:
+        if not node["tls"]["authority"]:
+            cluster.add("share", node, f"copy the authority to {node['host']}", directory=node["tls_directory"],
+                        holder=holders[0]["host"])
+    if all(node["tls"]["authority"] for node in nodes):
+        for node in holders:
+            if node["absent"]:
+                cluster.add("disown", node, f"delete the authority on {node['host']}", directory=node["tls_directory"])
+
+
+def plan_certificates(cluster: Cluster, nodes: list[Json]) -> None:
+    """A certificate that is not of the authority is replaced only on request, because clients may trust nothing else."""
+    holders = [node for node in cluster.nodes if node["tls_directory"] and node["tls"]["authority"]]
+    require(len({node["tls"]["authority"] for node in holders}) <= 1,
+            f"{names(holders)} have different authorities: delete the authority.pem that clients do not trust")
+    authority = holders[0]["tls"]["authority"] if holders else ""
+    earlier = [node for node in nodes if node["tls"]["certificate"] and (not authority or node["tls"]["anchor"] != authority)]
+    if earlier and cluster.authority == "sign":
+        check_announced(cluster, nodes, authority)
+    if holders:
+        plan_authority(cluster, nodes, holders)
+    elif not earlier or cluster.authority:
+        cluster.add("authorize", nodes[0], f"make an authority on {nodes[0]['host']}", directory=nodes[0]["tls_directory"],
+                    subject=f"/CN=raftmgr CA {nodes[0]['cluster']}")
+        return
+    for node in nodes:
+        if node["tls"]["unloaded"] or (cluster.authority == "sign" if node in earlier else lacks_names(cluster, node)):
             cluster.add("certify", node, f"make a certificate on {node['host']}", directory=node["tls_directory"],
-                        subject=f"/CN=raftmgr node {node['id']}", name=alternative_name(certified_name(node)),
+                        subject=f"/CN=raftmgr node {node['id']}", names=",".join(wanted_names(cluster, node)),
                         reloads=is_admitted(node))
-        elif node["tls"]["trusted"] != trusted:
-            cluster.add("trust", node, f"renew the trusted certificates on {node['host']}", directory=node["tls_directory"],
-                        certificates=trusted)
+    if earlier and not all(node["tls"]["certificate"] and is_admitted(node) for node in nodes):
+        cluster.notes.append("clients that verify certificates are locked out by the new node until they have the new"
+                             " trusted.crt. To avoid that, change to one authority with authority: announce")
+    # A server that has not been reloaded still shows its last certificate.
+    if all(node["tls"]["certificate"] and not node["tls"]["unloaded"] for node in nodes):
+        require(all(node["tls"]["anchor"] for node in nodes), "a node's server.crt is signed by no known authority: delete it")
+        plan_trust(cluster, nodes, "".join(dict.fromkeys([*(node["tls"]["anchor"] for node in nodes), authority])))
 
 
 def plan_tls(cluster: Cluster) -> None:
@@ -506,6 +676,10 @@ def plan_tls(cluster: Cluster) -> None:
     if unseen:
         require(not begins and all(node["tls"]["certificate"] and is_admitted(node) for node in nodes),
                 f"a new certificate needs all nodes with data in the run, but it lacks {names(unseen)}")
+        if cluster.authority or any(is_signed(node) and lacks_names(cluster, node) for node in nodes):
+            cluster.notes.append(f"the certificates stay as they are, because the run lacks {names(unseen)}")
+        if contact:
+            plan_trust(cluster, [], contact["tls"]["trusted"])
     else:
         plan_certificates(cluster, nodes)
     if contact:
@@ -523,6 +697,50 @@ def plan_tls(cluster: Cluster) -> None:
             step["clone"] += [f"--dbname={verification(node)}"]
 
 
+# -- applications -------------------------------------------------------------------------------------------------------------
+
+def proxy_address(cluster: Cluster, host: str) -> str:
+    proxy, name = cluster.proxy, (cluster.nodes + cluster.unseen)[0]["cluster"]
+    at = host if proxy["listen"] in WILDCARDS else proxy["listen"]
+    nodes = [node for node in cluster.present() if node["tls_directory"]]
+    mode = "verify-full" if nodes and all(alternative_name(at) in node["tls"]["names"] for node in nodes) else "verify-ca"
+    tls = f" sslmode={mode} sslrootcert={tls_directory(name)}/trusted.crt" if nodes else ""
+    pooled = f", and PgBouncer is on port {proxy['ports']['pgbouncer']}" if proxy["pgbouncer"] else ""
+    return f"on {host}, connect to 'host={at} port={proxy['port']}{tls}'. Port {proxy['ports']['read_port']} is for reads{pooled}"
+
+
+def plan_proxies(cluster: Cluster, looks: Json) -> None:
+    proxy, contact = cluster.proxy, cluster.contact()
+    founds = any(step["step"] == "found" for step in cluster.steps)
+    wanted = [["127.0.0.1" if key == "pgbouncer" else proxy["listen"], str(port)] for key, port in proxy["ports"].items()]
+    cluster.notes += [f"the proxy's host {host} is not in this run" for host in proxy["hosts"] if host not in looks]
+    for host, seen in cluster.proxy_hosts.items():
+        if host in proxy["absent"]:
+            continue
+        text = "" if seen["runs"] and seen["addresses"] == wanted else f"set up the proxy on {host}"
+        if contact:
+            options = {"name": contact["cluster"], "listen": proxy["listen"], "port": proxy["port"],
+                       "read-port": proxy["ports"]["read_port"], **({"pgbouncer": "users"} if proxy["pgbouncer"] else {})}
+            cluster.add_on("proxy", host, text, contact=contact["host"], invite=[*contact["rmctl"], "proxy", "invite"],
+                           setup=["rmctl", "proxy", "setup", *(f"--{key}={value}" for key, value in options.items())],
+                           users=proxy["pgbouncer"], server_port=contact["port"])
+            cluster.addresses.append(proxy_address(cluster, host))
+        elif founds:
+            cluster.add_on("later", host, text)
+        elif cluster.status:
+            cluster.refused.append(f"to set up the proxy on {host}, the run needs a member with data")
+
+
+def plan_applications(cluster: Cluster, looks: Json) -> None:
+    contact = cluster.contact()
+    if cluster.provides and contact and cluster.member(contact)["role"] == "primary":
+        cluster.add("provide", contact, port=contact["port"])
+    elif cluster.provides and cluster.status:
+        cluster.notes.append("the primary is not in this run, so users and databases are not checked")
+    if cluster.proxy:
+        plan_proxies(cluster, looks)
+
+
 def plan_cluster(cluster: Cluster, looks: Json) -> None:
     try:
         for node in cluster.nodes:
@@ -535,9 +753,13 @@ def plan_cluster(cluster: Cluster, looks: Json) -> None:
             plan_backup(cluster, {host: look["pgbackrest"] for host, look in looks.items()})
         if cluster.steps and any(node["tls_directory"] for node in cluster.nodes):
             plan_tls(cluster)
+        plan_applications(cluster, looks)
     except Refused as refusal:
-        cluster.steps, cluster.status = [], {}
+        cluster.steps, cluster.status, cluster.addresses = [], {}, []
         cluster.refused.append(str(refusal))
+    for host, seen in cluster.proxy_hosts.items():
+        if host in cluster.proxy["absent"] and seen["configured"]:
+            cluster.add_on("unproxy", host, f"remove the proxy from {host}")
 
 
 # -- all hosts ----------------------------------------------------------------------------------------------------------------
@@ -573,7 +795,7 @@ def plan_host(host: str, packages: Json, clusters: list[Cluster], result: Json) 
     due = {name: row for name, row in packages.items() if not row["present"] or (row["older"] and not members)}
     unfinished = any(row["unfinished"] for row in packages.values())
     if unfinished or (due and any(step["host"] == host for cluster in clusters for step in cluster.steps)):
-        result["install"][host] = {"apt": apt_arguments(due), "postgresql": bool(set(due) - {"raftmgr", "pgbackrest"}),
+        result["install"][host] = {"apt": apt_arguments(due), "postgresql": any(name.startswith("postgresql") for name in due),
                                    "unfinished": unfinished}
         result["todo"].append(f"{host}: install {', '.join(due or packages)}")
     older = {name: row for name, row in packages.items() if row["older"]}
@@ -611,19 +833,24 @@ def harmless(value: Any) -> Any:
 
 
 def plan(variable: Json, outputs: dict[str, str]) -> Json:
-    """For each of STEPS, the work by host. "update" has hosts in their order; "todo", "notes" and "refused" are texts."""
+    """For each of STEPS, the work by host. "update" has hosts in their order, and the other lists have texts."""
     nodes = read_nodes(variable)
     looks = {host: harmless(json.loads(text)) for host, text in outputs.items()}
-    backups = read_backups(variable, nodes)
-    require({look["layout"] for look in looks.values()} <= {digest(nodes, backups)},
+    backups, proxies = read_backups(variable, nodes), read_proxies(variable, nodes)
+    require({look["layout"] for look in looks.values()} <= {digest(nodes, backups, proxies)},
             "raftmgr_clusters is not the same for all hosts")
-    result: Json = {**{step: {} for step in STEPS}, "update": [], "todo": [], "notes": [], "refused": []}
+    result: Json = {**{step: {} for step in STEPS}, "update": [], "todo": [], "notes": [], "refused": [],
+                    "addresses": []}
     clusters = {}
     for name, given in variable.items():
         own = [node for node in nodes if node["cluster"] == name]
         clusters[name] = Cluster([looks[node["host"]]["nodes"][name] | node for node in own if node["host"] in looks],
                                  [node for node in own if node["host"] not in looks],
-                                 imports=bool({"settings", "parameters", "hba"} & set(given)), backup=backups.get(name, {}))
+                                 imports=bool({"settings", "parameters", "hba"} & set(given)), backup=backups.get(name, {}),
+                                 proxy=proxies.get(name, {}), authority=given.get("authority", ""),
+                                 proxy_hosts={host: look["proxies"][name] for host, look in looks.items()
+                                              if name in look.get("proxies", {})},
+                                 provides=bool(given.get("users") or given.get("databases")), sizes=given.get("size_memory"))
         plan_cluster(clusters[name], looks)
     for host, look in looks.items():
         plan_host(host, look["packages"], list(clusters.values()), result)
@@ -631,6 +858,7 @@ def plan(variable: Json, outputs: dict[str, str]) -> Json:
     for name, cluster in clusters.items():
         result["notes"] += [f"{name}: {text}" for text in cluster.notes]
         result["refused"] += [f"{name}: {text}" for text in cluster.refused]
+        result["addresses"] += [f"{name}: {text}" for text in cluster.addresses]
         result["todo"] += [step["text"] for step in cluster.steps if step["text"]]
         for step in cluster.steps:
             if step["step"] in STEPS:

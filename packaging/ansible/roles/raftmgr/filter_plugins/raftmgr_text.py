@@ -1,4 +1,5 @@
 """Writes settings in raftmgr's syntax, and takes their values out of what the role prints: any of them may be a secret."""
+import json
 import re
 from typing import Any
 
@@ -30,14 +31,25 @@ def node_lines(cluster: Json, host: str, defaults: Json) -> str:
     return lines({**defaults, **cluster.get("node_settings", {}), **cluster["nodes"][host].get("settings", {})})
 
 
+def s3_options(s3: Json, repository: str) -> Json:
+    options = {"type": "s3", "path": s3.get("path", "/pgbackrest"), "s3-bucket": s3["bucket"], "s3-endpoint": s3["endpoint"],
+               "s3-region": s3["region"], "s3-key": s3.get("key"), "s3-key-secret": s3.get("secret"),
+               "cipher-type": "aes-256-cbc" if "passphrase" in s3 else None, "cipher-pass": s3.get("passphrase")}
+    return {f"{repository}-{name}": value for name, value in options.items()}
+
+
 def pgbackrest_lines(cluster: Json, step: Json) -> str:
-    """The section of a stanza. Only the repository host gets the options of the repository, such as its passwords."""
-    backup = step["backup"]
+    """The section of a stanza. If there is a repository host, only that gets the repositories' options, such as passwords."""
+    backup, given = step["backup"], cluster["backup"]
+    repositories = [f"repo{number}" for number in backup["repositories"]]
     options = {"cmd-ssh": "/etc/pgbackrest/raftmgr/ssh", "start-fast": True, "repo1-path": backup["path"],
-               "repo1-retention-full": backup["retention"], **cluster["backup"].get("options", {})}
-    if step["host"] != backup["host"]:
+               **{f"{repository}-retention-full": backup["retention"] for repository in repositories},
+               **(s3_options(given["s3"], "repo1") if "s3" in given else {}),
+               **given.get("options", {})}
+    if backup["host"] not in (step["host"], ""):
         options = {name: value for name, value in options.items() if not name.startswith("repo") or name == "repo1-path"}
-        options |= {"repo1-host": backup["address"], "repo1-host-user": "postgres"}
+        for repository in repositories:
+            options |= {f"{repository}-host": backup["address"], f"{repository}-host-user": "postgres"}
     for number, server in enumerate(step["servers"], 1):
         options |= {f"pg{number}-host": server.get("address"), f"pg{number}-path": server["path"],
                     f"pg{number}-port": server["port"]}
@@ -45,6 +57,12 @@ def pgbackrest_lines(cluster: Json, step: Json) -> str:
     for name, value in options.items():
         text += "".join(f"{name}={word}\n" for word in words(("y" if value else "n") if isinstance(value, bool) else value))
     return text
+
+
+def provision(cluster: Json, port: int, check: bool) -> str:
+    """For files/provide.py."""
+    objects = {kind: {name: given or {} for name, given in cluster.get(kind, {}).items()} for kind in ("users", "databases")}
+    return json.dumps({"port": port, "check": check, **objects})
 
 
 def changes(result: Json) -> list[str]:
@@ -63,7 +81,8 @@ def hide(text: str, cluster: Json) -> str:
     """A message may quote a value, a word of it, or a part that was cut."""
     tables = [cluster.get(key, {}) for key in ("settings", "parameters", "node_settings")]
     tables += [node.get("settings", {}) for node in cluster["nodes"].values()]
-    tables.append(cluster.get("backup", {}).get("options", {}))
+    tables += [cluster.get("backup", {}).get(key, {}) for key in ("options", "s3")]
+    tables += [user or {} for user in cluster.get("users", {}).values()]
     values = " ".join([word for table in tables for value in table.values() for word in words(value)] +
                       [rule.partition("=")[2] for rule in words(cluster.get("hba"))])
     for piece in sorted(re.findall(r"[^\s'\"=,\\]{3,}", values), key=len, reverse=True):
@@ -84,4 +103,5 @@ def errors(result: Json, clusters: Json) -> list[str]:
 class FilterModule:
     def filters(self) -> Json:
         return {"raftmgr_manifest": manifest, "raftmgr_node_lines": node_lines, "raftmgr_changes": changes,
-                "raftmgr_kept": staying, "raftmgr_errors": errors, "raftmgr_pgbackrest_lines": pgbackrest_lines}
+                "raftmgr_kept": staying, "raftmgr_errors": errors, "raftmgr_pgbackrest_lines": pgbackrest_lines,
+                "raftmgr_provision": provision}

@@ -52,7 +52,7 @@
         src: pgbackrest-sshd.conf
         dest: /etc/ssh/sshd_config.d/raftmgr-pgbackrest.conf
         mode: "0644"
-      when: raftmgr_steps | length > 0
+      when: raftmgr_steps | selectattr('backup.host') | list | length > 0
 
     # The marker is written after the reload, so the next run repeats a reload that was interrupted.
     - name: Reload sshd
@@ -65,7 +65,7 @@
         as_postgres tee /etc/pgbackrest/raftmgr/sshd.loaded
       register: raftmgr_sshd_reload
       changed_when: raftmgr_sshd_reload.stdout | length > 0
-      when: raftmgr_steps | length > 0
+      when: raftmgr_steps | selectattr('backup.host') | list | length > 0
 
     - name: Trust the host keys of its peers
       ansible.builtin.command:
@@ -155,8 +155,8 @@
               for command in backup archive-push; do
               pgbackrest --config="$0" --stanza={{ item.backup.stanza }} help $command 2>&1 | grep -E "^(P00 +)?(ERROR|WARN)" && exit 1;
               done; exit 0
-      register: raftmgr_put_result
-      changed_when: raftmgr_put_result.stdout == "changed"
+      register: raftmgr_options
+      changed_when: raftmgr_options.stdout == "changed"
       check_mode: false
       loop: "{{ raftmgr_steps | selectattr('servers') | list }}"
       loop_control:
@@ -165,3 +165,7 @@
   rescue:
     - name: Fail
       ansible.builtin.import_tasks: fail.yml
+
+- name: Look at repositories that have new options
+  ansible.builtin.include_tasks: look.yml
+  when: ansible_play_batch | map('extract', hostvars, 'raftmgr_options') | select('changed') | list | length > 0

@@ -1,5 +1,10 @@
 ---
-- name: Back up on the repository host
+# Without a repository host, the primary takes the first backup, and a restart may have moved it.
+- name: Look for the primary
+  ansible.builtin.include_tasks: look.yml
+  when: raftmgr_plan.schedule.values() | flatten | selectattr('first') | selectattr('port') | list | length > 0
+
+- name: Take and schedule the backups
   vars:
     raftmgr_steps: "{{ raftmgr_plan.schedule[inventory_hostname] | default([]) }}"
     raftmgr_timers: "{{ raftmgr_steps | product([{'type': 'full', 'key': 'full'}, {'type': 'diff', 'key': 'differential'}]) | list }}"
@@ -10,19 +15,28 @@
       loop: "{{ raftmgr_steps }}"
       loop_control:
         label: "{{ item.cluster }}"
+      when: item.backup.full | length > 0
       changed_when: false
       check_mode: false
 
     # Without a restart, archive_mode is still off. A later run or the timer then takes this backup.
     - name: Take the first backup
       ansible.builtin.command:
-        argv: "{{ raftmgr_as_postgres + ['pgbackrest', '--stanza=' ~ item.backup.stanza, '--type=full', 'backup'] }}"
+        argv: >-
+          {{ raftmgr_as_postgres + ['pgbackrest', '--stanza=' ~ item.0.backup.stanza, '--repo=' ~ item.1, '--type=full', 'backup'] }}
         stdin: " "
-      loop: "{{ raftmgr_steps | selectattr('first') | list }}"
+      loop: "{{ raftmgr_steps | subelements('first') }}"
       loop_control:
-        label: "{{ item.cluster }}"
-      when: item.archiving or (raftmgr_restart | bool and item.complete)
+        label: "{{ item.0.cluster }}: repository {{ item.1 }}"
+      when: item.0.archiving or (raftmgr_restart | bool and item.0.complete)
       changed_when: true
+
+    - name: Install the program of the backups
+      ansible.builtin.copy:
+        src: back_up.py
+        dest: "{{ raftmgr_back_up }}"
+        mode: "0755"
+      when: raftmgr_steps | length > 0
 
     - name: Write the service of the backups
       ansible.builtin.copy:
@@ -36,7 +50,8 @@
           [Service]
           Type=oneshot
           User=postgres
-          ExecStart=/usr/bin/pgbackrest --stanza={{ item.backup.stanza }} --type=%i --log-level-console=info backup
+          ExecStart={{ raftmgr_back_up }} {{ item.backup.stanza }} %i {{ item.backup.repositories | join(' ') }} --port={{ item.port }}
+          SyslogIdentifier=pgbackrest
         dest: /etc/systemd/system/pgbackrest-{{ item.backup.stanza }}@.service
         mode: "0644"
       loop: "{{ raftmgr_steps }}"
@@ -52,6 +67,7 @@
 
           [Timer]
           OnCalendar={{ item.0.backup[item.1.key] }}
+          AccuracySec=1s
           Persistent=true
 
           [Install]

@@ -30,7 +30,7 @@
 # A new standby verifies the source of its clone.
 - name: Give the nodes their certificates
   ansible.builtin.include_tasks: certificates.yml
-  when: not ansible_check_mode and (raftmgr_plan.certify | length > 0 or raftmgr_plan.trust | length > 0)
+  when: not ansible_check_mode and ['authorize', 'share', 'certify', 'trust'] | map('extract', raftmgr_plan) | select | list | length > 0
 
 # A new standby uses restore_command from its first start.
 - name: Connect the nodes and their repository hosts
@@ -88,6 +88,14 @@
       ansible.builtin.include_tasks: remove.yml
       when: raftmgr_plan.remove | length > 0 or raftmgr_plan.retire | length > 0
 
+    - name: Delete the authority on a node that has left
+      ansible.builtin.file:
+        path: "{{ item.directory }}/authority.pem"
+        state: absent
+      loop: "{{ raftmgr_plan.disown[inventory_hostname] | default([]) }}"
+      loop_control:
+        label: "{{ item.cluster }}"
+
 - name: Configure the nodes
   vars:
     raftmgr_steps: "{{ raftmgr_plan.configure[inventory_hostname] | default([]) }}"
@@ -131,6 +139,10 @@
   ansible.builtin.include_tasks: backup_schedule.yml
   when: raftmgr_plan.schedule | length > 0
 
+- name: Create databases, and set up the proxies
+  ansible.builtin.include_tasks: applications.yml
+  when: "['provide', 'proxy', 'unproxy'] | map('extract', raftmgr_plan) | select | list | length > 0"
+
 - name: Ask for the problems of the clusters
   ansible.builtin.command:
     argv: "{{ item.rmctl + ['status', '--json'] }}"
@@ -150,6 +162,11 @@
   when: raftmgr_problems | length > 0
   register: raftmgr_said
   ignore_errors: "{{ not raftmgr_fail_on_problems | bool or raftmgr_plan.refused | length > 0 }}"
+
+- name: Say where applications connect
+  ansible.builtin.debug:
+    msg: "{{ raftmgr_plan.addresses }}"
+  when: raftmgr_plan.addresses | length > 0 and inventory_hostname == ansible_play_batch[0]
 
 - name: Say what was refused
   ansible.builtin.fail:

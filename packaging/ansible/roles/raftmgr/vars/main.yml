@@ -8,3 +8,6 @@ raftmgr_request: >-
 raftmgr_put: [/usr/bin/python3, -I, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/put.py') }}"]
 # A program of that user gets a session of its own and, by the task's stdin, a pipe. So it cannot type into root's terminal.
 raftmgr_as_postgres: [setsid, --wait, runuser, -u, postgres, --]
+raftmgr_certify: [sh, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/certify.sh') }}", certify.sh]
+raftmgr_provide: [/usr/bin/python3, -I, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/provide.py') }}"]
+raftmgr_back_up: /usr/local/sbin/raftmgr-back-up
