@@ -32,7 +32,7 @@ class Seen:
     mode: str
     errors: int
     wait_s: float   # its longest time without a commit
-    late_s: float   # from the end of the server's longest wait to the end of its own
+    late_s: float   # from the end of the server's longest wait to its own next commit
     hangs: bool
 
 
@@ -168,9 +168,10 @@ class Trial:
         outcome.server_s = server_us / 1e6
         for (driver, mode), client in self.clients.items():
             rows = [row for row in client.rows() if row.done_us > begun_us]
-            wait_us, since_us = longest_gap(rows, begun_us, ended_us)
+            wait_us = longest_gap(rows, begun_us, ended_us)[0]
+            back_us = min((row.done_us for row in acknowledged(rows) if row.done_us > from_us + server_us / 2), default=ended_us)
             outcome.sessions.append(Seen(driver, mode, len(rows) - len(acknowledged(rows)), wait_us / 1e6,
-                                         (since_us + wait_us - from_us - server_us) / 1e6, client in self.hanging))
+                                         (back_us - from_us - server_us) / 1e6, client in self.hanging))
         writers = [*self.probes, *self.clients.values()]
         outcome.lost = len({row.id for writer in writers for row in writer.acks()} - stored_ids(primary, writers))
 
