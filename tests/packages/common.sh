@@ -12,6 +12,7 @@
 #   $HOSTS down NAME           removes the host
 #
 # The tests by-hand and next-debian also need /srv/shared, a directory that all hosts share.
+# The test applications needs `freeze NAME` and `thaw NAME`, which stop and continue all processes of a host.
 
 HERE=$(cd "$(dirname "$0")/../.." && pwd)
 export HOSTS=${HOSTS:-$HERE/tests/packages/hosts}
