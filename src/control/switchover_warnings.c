@@ -88,7 +88,7 @@ static void switchover_warn_of_differences(struct request *request, const struct
 
     for (uint32_t i = 0; report && i < report->problems.count; i++) {
         const struct problem *problem = &report->problems.list[i];
-        if (problem->node_id != other_id && problem->node_id != 0)
+        if ((problem->node_id != other_id && problem->node_id != 0) || problem->name == PROBLEM_RUNNING_WORK)
             continue;
         /* Settings differ until both have restarted, which this switchover is about to do. */
         if (problem->kind == PROBLEM_KIND_NOTE && problem->node_id != 0 && restarts)
@@ -100,6 +100,20 @@ static void switchover_warn_of_differences(struct request *request, const struct
             request_tell(request, "WARNING", "applications may be refused after the switchover. Node \"%s\" says: %s",
                          member->name, notes_name_node(problem->text, member->name, named));
     }
+}
+
+/* This is no condition, because a switchover also runs unattended. */
+static void switchover_warn_of_work(struct request *request, const struct sight *sight, const struct member *member)
+{
+    const struct report *report = assessment_report(sight->members, member->node_id);
+
+    for (uint32_t i = 0; report && i < report->problems.count; i++)
+        if (report->problems.list[i].name == PROBLEM_RUNNING_WORK)
+            request_tell(request, "WARNING", "on node \"%s\", the switchover ends %s", member->name,
+                         report->problems.list[i].text);
+    if (report && report->problems.unlisted > 0)
+        request_tell(request, "WARNING", "node \"%s\" has more to report (%" PRIu32 ") than these warnings show",
+                     member->name, report->problems.unlisted);
 }
 
 static void switchover_warn_of_slots(struct request *request, const struct member *from, const struct member *to)
@@ -139,6 +153,8 @@ void switchover_warn(struct request *request, const struct sight *sight, const s
 {
     switchover_warn_of_others(request, sight, from, to);
     switchover_warn_of_slots(request, from, to);
+    switchover_warn_of_work(request, sight, from);
+    switchover_warn_of_work(request, sight, to);
     switchover_warn_of_poolers(request, sight, from);
     switchover_warn_of_poolers(request, sight, to);
     switchover_warn_of_http(request, sight, to);

@@ -11,6 +11,7 @@
 #include "core/node/facts/leave.h"
 #include "core/node/facts/walsenders.h"
 #include "core/node/report/report.h"
+#include "core/operate/running_work.h"
 #include "core/operate/survivor.h"
 #include "core/trust/untrusted.h"
 
@@ -460,6 +461,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     if (manager->protection)
         traits_report_value(&report->traits, TRAIT_PROTECTION, PROTECTION_TRAIT, manager->protection);
     manager_list_problems(manager, &report->problems);
+    if (manager->traits)
+        running_work_report(&manager->traits->running, &manager->cluster, report);
     if (node->work.running.task != WORK_NONE)
         (void)text_copy(report->work, sizeof report->work,
                         node->work.progress[0] ? node->work.progress : work_name(node->work.running.task));

@@ -14,6 +14,7 @@
 #include "pg/collation_look.h"
 #include "pg/pg.h"
 #include "pg/protection_look.h"
+#include "pg/running_look.h"
 #include "pg/status/probe.h"
 #include "pg/survey.h"
 #include "pg/upkeep/upkeep.h"
@@ -36,6 +37,7 @@ enum aside {
     ASIDE_ARCHIVE,
     ASIDE_SOURCE,
     ASIDE_COLLATIONS,
+    ASIDE_RUNNING,
     ASIDE_COUNT
 };
 
@@ -79,6 +81,7 @@ struct pg {
     struct proof_run proof;
     struct wal_saver saver;
     struct survey survey;
+    struct running_look running_look;
     struct collation_look collation_look;
     struct archive_check archive_check;
     struct source_look source_look;

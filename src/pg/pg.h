@@ -169,6 +169,8 @@ struct collations;
 void pg_look_at_collations(struct pg *pg, struct collations *collations, uint64_t round, bool follows, bool has_news);
 /* Returns whether a client waits for a disk that does not answer (status/progress.h). */
 bool pg_client_is_stuck(struct pg *pg, int64_t now_us);
+/* While an automatic restart is due, the running jobs among the traits are kept up to date. */
+void pg_watch_backups(struct pg *pg, bool watches);
 /* While nobody looks at the status, the survey is rarer. */
 void pg_set_watched(struct pg *pg, bool watched);
 

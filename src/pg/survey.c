@@ -468,7 +468,10 @@ const struct traits *pg_survey(struct pg *pg, uint64_t round, bool changed)
         survey->round = round;
         survey->traits.databases_unchecked = false;
     }
-    if (!runs || (!task->running && survey->round == round && survey->unlogged.round == round))
+    running_look_turn(pg, round, runs);
+    survey->traits.running = pg->running_look.jobs;
+    if (!runs || (!task->running && survey->round == round && survey->unlogged.round == round &&
+                  pg->running_look.round == round))
         survey->traits.round = round;
     survey->traits.unlogged_unknown = survey->unlogged.failing;
     archive_check_turn(pg, round);

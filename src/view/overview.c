@@ -473,7 +473,8 @@ static void overview_add_notes(struct overview *overview)
                       "program can confirm commits in a standby's name. Set \"fence_module = on\" in its raftmgr.conf",
                       row->member->name);
         for (uint32_t at = 0; at < count; at++)
-            if (row->last->problems.list[at].kind == PROBLEM_KIND_NOTE)
+            if (row->last->problems.list[at].kind == PROBLEM_KIND_NOTE &&
+                row->last->problems.list[at].name != PROBLEM_RUNNING_WORK)
                 notes_add_problem(&overview->notes, label_of("%s: ", row->member->name).text,
                                   &row->last->problems.list[at], row->member->name);
     }

@@ -2,6 +2,7 @@
  */
 #include "core/operate/updates.h"
 
+#include "core/operate/running_work.h"
 #include "status_world.h"
 #include "unit.h"
 
@@ -111,18 +112,55 @@ static void a_missing_module_waits_for_the_operator(void)
     CU_ASSERT_STRING_EQUAL(job_within(400), "restart of node1");
 }
 
-static void a_module_waits_for_a_backup(void)
+static void back_up(struct report *report)
+{
+    const struct running_jobs jobs = { .count = 1, .list = { { .kind = RUNNING_DUMP } } };
+
+    running_work_report(&jobs, cluster, report);
+}
+
+static void a_restart_waits_for_a_backup(void)
 {
     begin_with_old_modules();
-    reports[0]->copy.backup_count = 1;
+    back_up(reports[0]);
     CU_ASSERT_STRING_EQUAL(job_within(310), "restart of node2");
     reports[1]->problems.count = reports[2]->problems.count = 0;
     CU_ASSERT_STRING_EQUAL(job_within(1000), "");
-    reports[0]->copy.backup_count = 0;
+    reports[0]->problems.count--;
     CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    begin(BINARIES_UPDATED, BINARIES_SAME);
+    cluster->policy.restart_after_update = UPDATE_RESTART_ALWAYS;
+    back_up(reports[0]);
+    CU_ASSERT_STRING_EQUAL(job_within(6 * 3600), "");
+    CU_ASSERT_STRING_EQUAL(job_within(10), "restart of node1");
+}
+
+static void broken_servers_wait_a_minute_in_all(void)
+{
+    begin(BINARIES_INCOMPATIBLE, BINARIES_INCOMPATIBLE);
+    for (int i = 0; i < 3; i++)
+        back_up(reports[i]);
+    CU_ASSERT_STRING_EQUAL(job_within(60), "");
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node2");
+    reports[1]->binaries = reports[2]->binaries = BINARIES_SAME;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    begin(BINARIES_SAME, BINARIES_INCOMPATIBLE);
+    back_up(reports[2]);
+    reports[2]->receiver_streaming = false;
+    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node3");
+}
+
+/* The time in which something else has kept the restart back is no wait for a backup. */
+static void only_the_wait_for_backups_counts(void)
+{
     begin(BINARIES_INCOMPATIBLE, BINARIES_SAME);
-    reports[0]->copy.backup_count = 1;
-    CU_ASSERT_STRING_EQUAL(job_within(5), "restart of node1");
+    back_up(reports[0]);
+    CU_ASSERT_STRING_EQUAL(job_within(10), "");
+    cluster->operation.kind = OPERATION_SWITCHOVER;
+    CU_ASSERT_STRING_EQUAL(job_within(100), "");
+    cluster->operation.kind = OPERATION_NONE;
+    CU_ASSERT_STRING_EQUAL(job_within(50), "");
+    CU_ASSERT_STRING_EQUAL(job_within(10), "restart of node1");
 }
 
 static void a_working_module_is_not_risked(void)
@@ -181,7 +219,9 @@ static void failures_are_repeated_less_often(void)
 static const struct unit_test tests[] = {
     { "a missing module waits for the operator", a_missing_module_waits_for_the_operator },
     { "an old module is replaced after the upgrade", an_old_module_is_replaced_after_the_upgrade },
-    { "a restart for the module waits for a base backup", a_module_waits_for_a_backup },
+    { "a restart waits for a backup, for six hours at most", a_restart_waits_for_a_backup },
+    { "broken servers wait a minute in all, and a stranded one does not", broken_servers_wait_a_minute_in_all },
+    { "only the wait for backups counts toward its limit", only_the_wait_for_backups_counts },
     { "a working module is not risked after a failure to load", a_working_module_is_not_risked },
     { "the delay begins anew when a node returns", the_delay_begins_when_a_node_returns },
     { "standbys go first", standbys_go_first },

@@ -32,6 +32,14 @@ static bool updates_is_stranded(const struct report *report)
     return report->binaries == BINARIES_INCOMPATIBLE && report->pg_state == PG_STANDBY && !report_receives(report);
 }
 
+/* A backup can be repeated, but commits may depend on a stranded standby. */
+int64_t updates_backup_limit_us(const struct cluster *cluster, const struct report *report)
+{
+    if (!updates_cover(cluster, report) || updates_is_stranded(report))
+        return 0;
+    return report->binaries == BINARIES_INCOMPATIBLE ? UPDATES_BACKUP_BROKEN_US : UPDATES_BACKUP_US;
+}
+
 /* A stranded standby goes first. A standby that still works does not hold up a broken primary. */
 static int updates_urgency(const struct cluster *cluster, const struct report *report)
 {
@@ -93,7 +101,8 @@ static int64_t updates_due_us(struct updates_memory *memory, const struct assess
         *memory = (struct updates_memory){ .node_id = next->member->node_id,
                                            .started_us = next->report->server_started_us,
                                            .upgraded_us = memory->upgraded_us,
-                                           .member_count = memory->member_count };
+                                           .member_count = memory->member_count,
+                                           .backups_us = memory->backups_us };
     if (memory->since_us == 0)
         memory->since_us = now_us;
     return now_us - memory->since_us -
@@ -121,17 +130,25 @@ static bool updates_node_is_silent(const struct assessment *members)
     return false;
 }
 
-/*
- * Returns whether a restart for the module would do more harm than a later one. It would end a base backup, which may
- * be the clone of a new node. Or it could replace a working module by none, as it may have done on another node.
- */
+/* A restart could replace a working module by none, as it may have done on another node. */
 static bool updates_module_would_harm(const struct assessment *members, const struct report *next)
 {
     for (const struct assessed *row = members->members; row < members->members + members->count; row++)
         if (next->module == MODULE_ON && updates_is_data_node(row) && row->report &&
             row->report->module == MODULE_FAILED)
             return true;
-    return next->copy.backup_count > 0;
+    return false;
+}
+
+/* last_us: when the turn before has waited too; 0: it has not. */
+static bool updates_await_backup(struct updates_memory *memory, const struct sight *sight, const struct report *report,
+                                 int64_t last_us)
+{
+    if (!problems_named(&report->problems, PROBLEM_RESTART_AWAITS_BACKUP))
+        return false;
+    memory->backups_us += last_us != 0 ? sight->now_us - last_us : 0;
+    memory->backup_at_us = sight->now_us;
+    return memory->backups_us < updates_backup_limit_us(sight->applied, report);
 }
 
 /* The operator gets time to check an upgrade or a migration, and to go back or choose the moment. */
@@ -151,7 +168,9 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
 {
     const struct assessed *next = updates_find_next(sight->applied, sight->members);
     const bool for_module = next && !updates_cover_binaries(sight->applied, next->report);
+    const int64_t backup_at_us = memory->backup_at_us;
 
+    memory->backup_at_us = 0;
     if (!next || (for_module && updates_await_operator(memory, sight, wall_us, next->report)) ||
         (for_module && updates_module_would_harm(sight->members, next->report)) || updates_are_held(sight, wall_us)) {
         memory->since_us = 0;
@@ -160,7 +179,8 @@ bool updates_decide(struct updates_memory *memory, const struct sight *sight, in
     int64_t due_us = updates_due_us(memory, next, sight->now_us);
     bool broken = next->report->binaries == BINARIES_INCOMPATIBLE;
     bool overdue = broken && due_us >= UPDATES_PATIENCE_US;
-    if (due_us < 0 || !(updates_is_stranded(next->report) || updates_can_spare(sight->members, next, overdue)))
+    if (due_us < 0 || !(updates_is_stranded(next->report) || updates_can_spare(sight->members, next, overdue)) ||
+        updates_await_backup(memory, sight, next->report, backup_at_us))
         return false;
     *ret_add = (struct command_schedule){
         .step = SCHEDULE_ADD,

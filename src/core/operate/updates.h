@@ -15,6 +15,9 @@
 #define UPDATES_PATIENCE_US INT64_C(30000000) /* how long a broken server waits for the standbys to be ready */
 #define UPDATES_RETRY_US INT64_C(30000000)    /* after a step without effect; it doubles with each attempt */
 #define UPDATES_MODULE_US INT64_C(300000000)  /* from the last node's upgrade or join to the first restart */
+/* All restarts after one update together wait so long for backups, */
+#define UPDATES_BACKUP_US (6 * 3600 * INT64_C(1000000))
+#define UPDATES_BACKUP_BROKEN_US INT64_C(60000000) /* or so long while the functions of clients fail */
 
 struct updates_memory {
     int32_t node_id;     /* the server that is next, */
@@ -23,10 +26,15 @@ struct updates_memory {
     uint32_t attempts;   /* jobs that were proposed for this server */
     int64_t upgraded_us; /* since when a module is due, and all data nodes run one release; 0: not now */
     uint32_t member_count;
+    int64_t backups_us;   /* how long the restarts have waited for backups, */
+    int64_t backup_at_us; /* up to this moment; 0: they do not wait */
 };
 
 /* Whether the cluster restarts the server of this report by itself. */
 bool updates_cover(const struct cluster *cluster, const struct report *report);
+
+/* How long its automatic restart may wait for a backup; 0: not at all, or there is none. */
+int64_t updates_backup_limit_us(const struct cluster *cluster, const struct report *report);
 
 /* The member whose server is restarted next; NULL: none. */
 const struct assessed *updates_find_next(const struct cluster *cluster, const struct assessment *members);

@@ -39,6 +39,8 @@ static const enum problem_name sought_names[] = {
     PROBLEM_SOLE_COPY,
     PROBLEM_OLD_SOLE_COPY,
     PROBLEM_COLLATION_DIFFERS,
+    PROBLEM_RESTART_AWAITS_BACKUP,
+    PROBLEM_RUNNING_WORK,
 };
 /* No code looks for OTHER or NOTE, and UPSTREAM has a place for each other member instead. */
 _Static_assert((PROBLEM_KINDS - 3) + (MEMBERS_MAX - 1) + ARRAY_LEN(sought_names) <= PROBLEMS_MAX,

@@ -12,6 +12,7 @@
 #include "core/problems/findings.h"
 #include "core/problems/problems.h"
 #include "core/problems/risks.h"
+#include "core/server/running_jobs.h"
 
 #define TRAITS_MAX 200
 #define TRAITS_LISTED_MAX 194 /* the rest of a report is for collations.h and protection.h */
@@ -73,6 +74,7 @@ struct traits {
     struct archive_faults archive;          /* valid even if the rest is not `known` */
     char lost_databases[TRAITS_NAMES_SIZE]; /* whose files are missing; likewise */
     struct findings findings;               /* likewise */
+    struct running_jobs running;            /* likewise */
 };
 
 /* What it tells the others. */

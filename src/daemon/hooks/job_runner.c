@@ -75,6 +75,7 @@ static void job_runner_follow_updates(struct job_runner *runner, int64_t now_us)
 
     if (!updates_find_next(manager_snapshot(runner->manager).cluster, manager_snapshot(runner->manager).members)) {
         runner->updates.since_us = runner->updates.upgraded_us = 0;
+        runner->updates.backups_us = runner->updates.backup_at_us = 0;
         return;
     }
     const struct sight sight = manager_sight(runner->manager, now_us);

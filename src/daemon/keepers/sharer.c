@@ -5,6 +5,7 @@
 #include "base/rand.h"
 #include "base/text.h"
 #include "core/node/facts/facts.h"
+#include "core/operate/updates.h"
 #include "core/settings/shared_rules.h"
 #include "daemon/common/event_log.h"
 #include "daemon/common/frozen.h"
@@ -169,6 +170,7 @@ void sharer_turn(struct sharer *sharer, int64_t now_us)
     if (sharer->pg) {
         sharer_answer(sharer, now_us);
         pg_set_watched(sharer->pg, manager_is_watched(sharer->manager, now_us));
+        pg_watch_backups(sharer->pg, updates_cover(cluster, manager_snapshot(sharer->manager).report));
         manager_traits(sharer->manager, sharer_traits(sharer));
         manager_in_force(sharer->manager, pg_in_force(sharer->pg));
         sharer_log_override(sharer, now_us);
