@@ -7,7 +7,7 @@
  *
  * After a failed connection to the old primary, PgBouncer lets clients wait for server_login_retry, 15 s by default,
  * before it tries the new one. The mark of core/host/pooler.h is a short value of this setting. When clients are
- * served again, the operator's value comes back, and the settled mark moves to suspend_timeout, as one millisecond
+ * served again, the operator's value comes back, and the settled mark moves to dns_nxdomain_ttl, as one millisecond
  * more. PgBouncer 1.18 does not show whether it is paused: only the answers to PAUSE and RESUME tell.
  *
  * A KILL pauses its database, so it has a mark too: a third value. It counts as the mark of a pause, and whoever finds
@@ -36,7 +36,7 @@
 #define SET_KILLING "SET server_login_retry = '" KILLING "'"
 #define SET_SETTLED "SET server_login_retry = '" SETTLED "'"
 #define SET_PAUSING "SET server_login_retry = '" PAUSING "'"
-#define MARK_MS 1                         /* the last digit of suspend_timeout */
+#define MARK_MS 1                         /* the last digit of dns_nxdomain_ttl */
 #define COMMAND_SIZE (2 * PATH_SIZE + 32) /* each character of a path may be a quote */
 
 struct pgbouncer {
@@ -62,7 +62,8 @@ struct pgbouncer {
     bool shared;             /* so_reuseport, over TCP */
     bool hurried;            /* server_login_retry is SETTLED */
     char own_retry[24];      /* the operator's server_login_retry; "": it was never seen */
-    int64_t suspend_ms;      /* suspend_timeout; -1: it has no such setting */
+    int64_t marked_ms;       /* dns_nxdomain_ttl */
+    bool shut;               /* max_client_conn is PGBOUNCER_SHUT */
     enum pooler_mark mark;   /* as it was last shown or set */
     int64_t pause_ms;        /* the time limit of PAUSE; no other command gets more */
     char problem[TEXT_SIZE]; /* of the first one that has failed */
@@ -93,13 +94,14 @@ static void pgbouncer_end(struct pgbouncer *bouncer)
         .shared = bouncer->shared,
         .hurried = bouncer->hurried && bouncer->own_retry[0],
         .resumed = bouncer->resumed,
+        .shut = bouncer->task == POOLER_CHECK && bouncer->shut,
         .blocked = bouncer->blocked,
     };
 
     if (bouncer->databases.spared[0])
         (void)text_print(warning, sizeof warning,
                          "clients of the database %s wait for a former primary, and KILL could crash this version: "
-                         "restart PgBouncer to free them, and upgrade it to 1.21 or later",
+                         "restart PgBouncer to free them, and upgrade it to 1.26.2 or later",
                          bouncer->databases.spared);
     pgbouncer_databases_release(&bouncer->databases);
     if (!end.connected) {
@@ -119,33 +121,25 @@ static bool pgbouncer_is_verb(const char *command, const char *verb)
 static bool pgbouncer_was_needless(const char *command, const char *problem)
 {
     if (pgbouncer_is_verb(command, "PAUSE") || pgbouncer_is_verb(command, "KILL"))
-        return strstr(problem, "already suspended/paused") != NULL;
+        return strstr(problem, "already suspended/paused") || strstr(problem, "already paused"); /* from 1.26 on */
     return pgbouncer_is_verb(command, "RESUME") && strstr(problem, "not paused");
-}
-
-/* "": it has no such setting. */
-static const char *pgbouncer_find_setting(const PGresult *rows, const char *name)
-{
-    for (int row = 0; row < PQntuples(rows) && PQnfields(rows) >= 2; row++)
-        if (strcmp(PQgetvalue(rows, row, 0), name) == 0)
-            return PQgetvalue(rows, row, 1);
-    return "";
 }
 
 static void pgbouncer_read_config(struct pgbouncer *bouncer, const PGresult *rows)
 {
     const char *retry = pgbouncer_find_setting(rows, "server_login_retry");
-    const char *suspend = pgbouncer_find_setting(rows, "suspend_timeout");
+    const char *marked = pgbouncer_find_setting(rows, "dns_nxdomain_ttl");
 
     (void)text_copy(bouncer->config, sizeof bouncer->config, pgbouncer_find_setting(rows, "conffile"));
     bouncer->shared =
         bouncer->address.target.hostaddr[0] && strcmp(pgbouncer_find_setting(rows, "so_reuseport"), "1") == 0;
-    bouncer->suspend_ms = suspend[0] ? (int64_t)(strtod(suspend, NULL) * 1000 + 0.5) : -1;
+    bouncer->marked_ms = (int64_t)(strtod(marked, NULL) * 1000 + 0.5);
+    bouncer->shut = strcmp(pgbouncer_find_setting(rows, "max_client_conn"), PGBOUNCER_SHUT) == 0;
     bouncer->hurried = strcmp(retry, SETTLED) == 0;
     bouncer->killing = strcmp(retry, KILLING) == 0;
-    bouncer->mark = strcmp(retry, PAUSING) == 0 || bouncer->killing           ? POOLER_MARK_PAUSING
-                    : bouncer->hurried || bouncer->suspend_ms % 10 == MARK_MS ? POOLER_MARK_SETTLED
-                                                                              : POOLER_MARK_NONE;
+    bouncer->mark = strcmp(retry, PAUSING) == 0 || bouncer->killing          ? POOLER_MARK_PAUSING
+                    : bouncer->hurried || bouncer->marked_ms % 10 == MARK_MS ? POOLER_MARK_SETTLED
+                                                                             : POOLER_MARK_NONE;
     if (!bouncer->hurried && bouncer->mark != POOLER_MARK_PAUSING && !retry[strspn(retry, "0123456789.")])
         (void)text_copy(bouncer->own_retry, sizeof bouncer->own_retry, retry);
 }
@@ -195,14 +189,12 @@ static void pgbouncer_plan_lead(struct pgbouncer *bouncer)
 
 static void pgbouncer_plan_restore(struct pgbouncer *bouncer)
 {
-    int64_t marked_ms = bouncer->suspend_ms / 10 * 10 + MARK_MS;
+    int64_t marked_ms = bouncer->marked_ms / 10 * 10 + MARK_MS;
     char set[COMMAND_SIZE];
 
-    if (bouncer->suspend_ms >= 0) {
-        (void)text_print(set, sizeof set, "SET suspend_timeout = '%" PRId64 ".%03" PRId64 "'", marked_ms / 1000,
-                         marked_ms % 1000);
-        pgbouncer_add(bouncer, set);
-    }
+    (void)text_print(set, sizeof set, "SET dns_nxdomain_ttl = '%" PRId64 ".%03" PRId64 "'", marked_ms / 1000,
+                     marked_ms % 1000);
+    pgbouncer_add(bouncer, set);
     (void)text_print(set, sizeof set, "SET server_login_retry = '%s'", bouncer->own_retry);
     pgbouncer_add(bouncer, set);
 }
@@ -238,7 +230,7 @@ static bool pgbouncer_take_databases(struct pgbouncer *bouncer, const char *comm
     } else if (strcmp(command, "SHOW DATABASES") == 0) {
         pgbouncer_databases_compare(&bouncer->databases, rows, &bouncer->primary);
     } else if (strcmp(command, "SHOW VERSION") == 0) {
-        bouncer->databases.kill_is_safe = !pgbouncer_kill_is_risky(rows);
+        pgbouncer_databases_take_version(&bouncer->databases, rows);
     } else if (strcmp(command, "SHOW SERVERS") == 0) {
         /* If the task has not settled the mark by now, a pause may still arrive. */
         bool settles = bouncer->mark == POOLER_MARK_SETTLED || bouncer->next < bouncer->count;
@@ -253,6 +245,11 @@ static bool pgbouncer_take_databases(struct pgbouncer *bouncer, const char *comm
         return pgbouncer_is_verb(command, "KILL");
     }
     return true;
+}
+
+static void pgbouncer_tell_unloaded(struct pgbouncer *bouncer)
+{
+    (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why", bouncer->wanted);
 }
 
 /* Takes note of a command that was carried out, or was needless. */
@@ -271,8 +268,7 @@ static void pgbouncer_take(struct pgbouncer *bouncer, const char *command, const
         if (bouncer->next == 1)
             pgbouncer_plan(bouncer);
         else if ((bouncer->hurried || bouncer->mark == POOLER_MARK_PAUSING) && !bouncer->problem[0])
-            (void)text_print(bouncer->problem, sizeof bouncer->problem, "could not load %s: its log says why",
-                             bouncer->config);
+            pgbouncer_tell_unloaded(bouncer);
     } else if (strcmp(command, SET_PAUSING) == 0 || strcmp(command, SET_SETTLED) == 0 ||
                strcmp(command, SET_KILLING) == 0) {
         bouncer->mark = strcmp(command, SET_SETTLED) == 0 ? POOLER_MARK_SETTLED : POOLER_MARK_PAUSING;
@@ -295,6 +291,8 @@ static void pgbouncer_answered(void *ctx, const struct conn_answer *answer)
 
     if (!answer->problem[0] || needless)
         pgbouncer_take(bouncer, command, answer->rows, needless);
+    else if (!bouncer->problem[0] && strstr(answer->problem, "RELOAD failed")) /* from 1.25 on */
+        pgbouncer_tell_unloaded(bouncer);
     else if (!bouncer->problem[0])
         (void)text_print(bouncer->problem, sizeof bouncer->problem, "%.*s: %s", (int)strcspn(command, " "), command,
                          answer->problem);
@@ -326,13 +324,21 @@ static void pgbouncer_kill_prepared(void *context, enum pgbouncer_kill_end end)
 static bool pgbouncer_send(struct pgbouncer *bouncer)
 {
     char *command = bouncer->sent;
-    const char *database = pgbouncer_databases_next(&bouncer->databases, bouncer->killing, command, COMMAND_SIZE);
 
+    if (bouncer->kill.shut) {
+        bouncer->kill.shut = false;
+        (void)text_print(command, COMMAND_SIZE, "SET max_client_conn = '%ld'",
+                         strtol(bouncer->kill.own_limit, NULL, 10));
+        conn_query(bouncer->conn, command, ANSWER_MS, pgbouncer_answered, bouncer);
+        return true;
+    }
+    const char *database = pgbouncer_databases_next(&bouncer->databases, bouncer->killing, command, COMMAND_SIZE);
     if (database && pgbouncer_is_verb(command, "KILL") && !bouncer->databases.kill_is_safe) {
         bouncer->kill = (struct pgbouncer_kill){ .pool = &bouncer->pool,
                                                  .target = &bouncer->address.target,
                                                  .console = bouncer->conn,
                                                  .database = database,
+                                                 .minds_cancels = !bouncer->databases.survives_cancels,
                                                  .ended = pgbouncer_kill_prepared,
                                                  .context = bouncer };
         pgbouncer_kill_prepare(&bouncer->kill);
@@ -353,7 +359,7 @@ static void pgbouncer_begin(struct pgbouncer *bouncer, enum pooler_task task)
 {
     bouncer->task = task;
     bouncer->count = bouncer->next = 0;
-    bouncer->resumed = false;
+    bouncer->resumed = bouncer->shut = bouncer->kill.shut = false;
     bouncer->blocked = NULL;
     bouncer->problem[0] = bouncer->config[0] = '\0';
 }

@@ -22,6 +22,7 @@ struct pgbouncer_end {
     bool shared;           /* with config: other processes may listen on its port */
     bool hurried;          /* with config: pgbouncer_restore() has something to do */
     const char *blocked;   /* after a check or a connect: why none of its clients gets through; otherwise NULL */
+    bool shut;             /* after a check: a lead was cut short, and it refuses all new clients until the next one */
     bool resumed;          /* the task has ended a pause */
 };
 

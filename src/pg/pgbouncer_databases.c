@@ -5,6 +5,8 @@
 #include "base/text.h"
 
 #define STUCK_S 2
+#define CANCELS_SAFE_VERSION 11901
+#define KILL_SAFE_VERSION 12602
 
 enum database_state {
     DATABASE_WELL,
@@ -44,6 +46,23 @@ bool pgbouncer_rows_have(const PGresult *rows, const char *column, const char *v
 {
     for (int row = 0; row < PQntuples(rows); row++)
         if (has(rows, row, column, value) && has(rows, row, other_column, other_value))
+            return true;
+    return false;
+}
+
+const char *pgbouncer_find_setting(const PGresult *rows, const char *name)
+{
+    for (int row = 0; row < PQntuples(rows) && PQnfields(rows) >= 2; row++)
+        if (strcmp(PQgetvalue(rows, row, 0), name) == 0)
+            return PQgetvalue(rows, row, 1);
+    return "";
+}
+
+/* One that waits for its auth_query is closed together with that server connection. */
+bool pgbouncer_sockets_log_in(const PGresult *rows, const char *database)
+{
+    for (int row = 0; row < PQntuples(rows); row++)
+        if (has(rows, row, "state", "cl_login") && has(rows, row, "database", database) && has(rows, row, "link", ""))
             return true;
     return false;
 }
@@ -124,6 +143,21 @@ void pgbouncer_databases_compare(struct pgbouncer_databases *databases, const PG
     }
 }
 
+/* Versions before 1.12 answer with a notice, and have no rows. */
+void pgbouncer_databases_take_version(struct pgbouncer_databases *databases, const PGresult *rows)
+{
+    const char *text = PQntuples(rows) > 0 ? strchr(PQgetvalue(rows, 0, 0), ' ') : NULL;
+    long version = 0;
+
+    for (int part = 0; text && part < 3; part++) {
+        char *end = NULL;
+        version = version * 100 + (*text ? strtol(text + 1, &end, 10) % 100 : 0);
+        text = end ? end : text;
+    }
+    databases->survives_cancels = version >= CANCELS_SAFE_VERSION;
+    databases->kill_is_safe = version >= KILL_SAFE_VERSION;
+}
+
 /* PgBouncer closes the others by itself before it would use them. */
 static bool server_is_stuck(const PGresult *rows, int row)
 {
@@ -153,7 +187,7 @@ bool pgbouncer_databases_find_stuck(struct pgbouncer_databases *databases, const
             continue;
         if (database && database->state == DATABASE_MOVED) {
             /* A connection to a socket is ready at once, so a pause keeps no cancel request from it. */
-            bool spares = !databases->kill_is_safe && (database->by_socket || server_holds_cancel(rows, row));
+            bool spares = !databases->survives_cancels && (database->by_socket || server_holds_cancel(rows, row));
             database->state = spares ? DATABASE_WELL : DATABASE_STUCK;
             found = found || !spares;
             if (spares)
@@ -194,5 +228,5 @@ void pgbouncer_databases_release(struct pgbouncer_databases *databases)
     free(databases->at);
     databases->at = NULL;
     databases->count = 0;
-    databases->kill_is_safe = false;
+    databases->kill_is_safe = databases->survives_cancels = false;
 }

@@ -22,6 +22,7 @@ struct pgbouncer_databases {
     struct pgbouncer_database *at;
     size_t count;
     bool kill_is_safe;      /* at any moment, in this version */
+    bool survives_cancels;  /* a KILL may meet a cancel request */
     char spared[NAME_SIZE]; /* one whose transactions are left waiting; "": none. It outlasts a release */
 };
 
@@ -30,6 +31,7 @@ void pgbouncer_databases_read(struct pgbouncer_databases *databases, const PGres
 /* Takes SHOW DATABASES from after the RELOAD. A database that led to the present primary before is spared. */
 void pgbouncer_databases_compare(struct pgbouncer_databases *databases, const PGresult *rows,
                                  const struct conninfo_facts *primary);
+void pgbouncer_databases_take_version(struct pgbouncer_databases *databases, const PGresult *rows);
 /* Takes SHOW SERVERS after that, or by itself to renew `spared`. Returns whether there is a database to kill. */
 bool pgbouncer_databases_find_stuck(struct pgbouncer_databases *databases, const PGresult *rows);
 
@@ -45,6 +47,10 @@ bool pgbouncer_rows_have(const PGresult *rows, const char *column, const char *v
                          const char *other_value);
 /* By the answer to SHOW STATE, DATABASES or POOLS: why no client gets through, with the remedy; NULL: some may. */
 const char *pgbouncer_rows_block(const char *command, const PGresult *rows);
+/* The value in the answer to SHOW CONFIG; "": it has no such setting. */
+const char *pgbouncer_find_setting(const PGresult *rows, const char *name);
+/* SHOW SOCKETS has a client that is logging in to the database, and that a KILL would leave behind. */
+bool pgbouncer_sockets_log_in(const PGresult *rows, const char *database);
 /* SHOW SERVERS has a cancel request of the database that is on its way. */
 bool pgbouncer_servers_cancel(const PGresult *rows, const char *database);
 

@@ -1,29 +1,14 @@
 /* pgbouncer_kill.c - see pgbouncer_kill.h. */
 #include "pg/pgbouncer_kill.h"
 
-#include <stdlib.h>
-
 #include "base/clock.h"
+#include "base/text.h"
 #include "pg/pgbouncer_databases.h"
 
-#define SAFE_VERSION 11901
 #define PREPARE_MS 2000 /* for all of it, and for each answer */
+#define LOGINS_US INT64_C(1000000)
 
 static void kill_connect(struct pgbouncer_kill *kill);
-
-/* Versions before 1.12 answer with a notice, and have no rows. */
-bool pgbouncer_kill_is_risky(const PGresult *rows)
-{
-    const char *text = PQntuples(rows) > 0 ? strchr(PQgetvalue(rows, 0, 0), ' ') : NULL;
-    long version = 0;
-
-    for (int part = 0; text && part < 3; part++) {
-        char *end = NULL;
-        version = version * 100 + (*text ? strtol(text + 1, &end, 10) % 100 : 0);
-        text = end ? end : text;
-    }
-    return version < SAFE_VERSION;
-}
 
 void pgbouncer_kill_drop(struct pgbouncer_kill *kill)
 {
@@ -42,12 +27,41 @@ static bool kill_has_time(const struct pgbouncer_kill *kill)
     return clock_boot_us() < kill->until_us;
 }
 
+static void kill_sockets_shown(void *ctx, const struct conn_answer *answer)
+{
+    struct pgbouncer_kill *kill = ctx;
+
+    if (answer->rows && !pgbouncer_sockets_log_in(answer->rows, kill->database))
+        kill->ended(kill->context, PGBOUNCER_KILL_SAFE);
+    else if (answer->rows && kill_has_time(kill))
+        conn_query(kill->console, "SHOW SOCKETS", PREPARE_MS, kill_sockets_shown, kill);
+    else
+        kill_give_up(kill);
+}
+
+static void kill_shut_answered(void *ctx, const struct conn_answer *answer)
+{
+    struct pgbouncer_kill *kill = ctx;
+
+    kill->until_us = clock_boot_us() + LOGINS_US;
+    if (answer->problem[0])
+        kill_give_up(kill);
+    else
+        conn_query(kill->console, "SHOW SOCKETS", PREPARE_MS, kill_sockets_shown, kill);
+}
+
+static void kill_await_logins(struct pgbouncer_kill *kill)
+{
+    kill->shut = true;
+    conn_query(kill->console, "SET max_client_conn = '" PGBOUNCER_SHUT "'", PREPARE_MS, kill_shut_answered, kill);
+}
+
 static void kill_servers_shown(void *ctx, const struct conn_answer *answer)
 {
     struct pgbouncer_kill *kill = ctx;
 
     if (answer->rows && !pgbouncer_servers_cancel(answer->rows, kill->database))
-        kill->ended(kill->context, PGBOUNCER_KILL_SAFE);
+        kill_await_logins(kill);
     else if (answer->rows && kill_has_time(kill))
         conn_query(kill->console, "SHOW SERVERS", PREPARE_MS, kill_servers_shown, kill);
     else
@@ -61,7 +75,10 @@ static void kill_databases_shown(void *ctx, const struct conn_answer *answer)
     if (answer->rows && pgbouncer_rows_have(answer->rows, "name", kill->database, "paused", "1")) {
         kill->pause_is_open = false;
         pgbouncer_kill_drop(kill);
-        conn_query(kill->console, "SHOW SERVERS", PREPARE_MS, kill_servers_shown, kill);
+        if (kill->minds_cancels)
+            conn_query(kill->console, "SHOW SERVERS", PREPARE_MS, kill_servers_shown, kill);
+        else
+            kill_await_logins(kill);
     } else if (answer->rows && kill->pause_is_open && kill_has_time(kill)) {
         conn_query(kill->console, "SHOW DATABASES", PREPARE_MS, kill_databases_shown, kill);
     } else {
@@ -85,6 +102,8 @@ static void kill_config_shown(void *ctx, const struct conn_answer *answer)
     char pause[PGBOUNCER_DATABASE_COMMAND_SIZE];
 
     if (answer->rows && pgbouncer_rows_have(answer->rows, "key", "server_login_retry", "value", PGBOUNCER_KILLING)) {
+        (void)text_copy(kill->own_limit, sizeof kill->own_limit,
+                        pgbouncer_find_setting(answer->rows, "max_client_conn"));
         pgbouncer_database_command("PAUSE", kill->database, pause, sizeof pause);
         kill->pause_is_open = true;
         conn_query(kill->second, pause, PREPARE_MS, kill_pause_answered, kill);

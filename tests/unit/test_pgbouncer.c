@@ -6,6 +6,7 @@
 
 #include <pwd.h>
 #include <signal.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -14,7 +15,7 @@
 #include "core/types.h"
 #include "loop_test.h"
 
-#define PROGRAM "/usr/sbin/pgbouncer"
+#define PROGRAM (getenv("PGBOUNCER") ? getenv("PGBOUNCER") : "/usr/sbin/pgbouncer")
 #define TRIES_MAX 500
 #define PORT "6432" /* of a socket in a directory of its own */
 
@@ -99,6 +100,9 @@ static void only_marked_pauses_are_ended(struct pgbouncer *bouncer, pid_t pid)
     (void)kill(pid, SIGUSR1);
     EXPECT_END(pgbouncer_check(bouncer), "");
     EXPECT_END(pgbouncer_pause(bouncer, 5000), "");
+    EXPECT_END(pgbouncer_lead(bouncer, config, ""), "");
+    CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_SETTLED);
+    EXPECT_END(pgbouncer_restore(bouncer), ""); /* the mark moves to a setting that each version has */
     EXPECT_END(pgbouncer_lead(bouncer, config, ""), "");
     CU_ASSERT(!told.resumed && told.mark == POOLER_MARK_SETTLED);
     (void)kill(pid, SIGUSR2);

@@ -67,6 +67,8 @@ static void poolers_task_ended(void *context, const struct pgbouncer_end *end)
         pooler_observe_config(&entry->memory, &poolers->role, end->config, end->mark, now_us);
         pooler_observe_settings(&entry->memory, end->shared, end->hurried);
     }
+    if (end->shut)
+        pooler_observe_outage(&entry->memory);
     if (task != POOLER_CONNECT || !done)
         entry->blocked = end->blocked;
     if (done)

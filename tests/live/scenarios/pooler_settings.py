@@ -3,7 +3,7 @@
 import os
 
 from cluster import pg_bindir
-from helpers.poolers import SWITCHOVER_S, Pooler
+from helpers.poolers import PROGRAM, SWITCHOVER_S, Pooler
 from shell import Failure, now_us, wait_for, write_file
 from trial import scenario
 
@@ -19,7 +19,7 @@ class SharedPooler(Pooler):
             text = file.read().replace("[databases]", "so_reuseport = 1\nserver_login_retry = 7\n[databases]")
         write_file(self.config, text, 0o644, self.cluster.place.owner)
         for _ in range(PROCESSES):
-            self.process = self.host.start(["pgbouncer", self.config], "pgbouncer.log")
+            self.process = self.host.start([PROGRAM, self.config], "pgbouncer.log")
         wait_for("all processes", lambda: self.host.count_in("process up", "pgbouncer.log") == PROCESSES, 20)
 
     def ask_all(self, conninfo, query):
