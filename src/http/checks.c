@@ -218,7 +218,7 @@ static const struct {
 /* Patroni's names of the two states. */
 static bool check_replication_state(const struct check_node *node, const char *wanted)
 {
-    return !wanted || strcmp(wanted, node->streaming ? "streaming" : "in archive recovery") == 0;
+    return !wanted || !wanted[0] || strcmp(wanted, node->streaming ? "streaming" : "in archive recovery") == 0;
 }
 
 static bool check_is_readiness(const char *path)

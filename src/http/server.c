@@ -159,7 +159,7 @@ struct tag_question {
     bool lacks; /* a tag that was asked for */
 };
 
-/* Each parameter tag_NAME=VALUE asks for a tag of this node. */
+/* Each parameter tag_NAME=VALUE asks for a tag of this node. Like Patroni, the checks ignore an empty parameter. */
 static enum MHD_Result http_ask_tag(void *ctx, enum MHD_ValueKind kind, const char *name, const char *value)
 {
     static const char prefix[] = "tag_";
@@ -168,8 +168,8 @@ static enum MHD_Result http_ask_tag(void *ctx, enum MHD_ValueKind kind, const ch
     const struct member *self = cluster_member(cluster, question->facts->settings->node_id);
 
     (void)kind;
-    if (strncmp(name, prefix, sizeof prefix - 1) == 0 &&
-        !(self && patroni_has_tag(cluster, self, name + sizeof prefix - 1, value ? value : "")))
+    if (strncmp(name, prefix, sizeof prefix - 1) == 0 && value && value[0] &&
+        !(self && patroni_has_tag(cluster, self, name + sizeof prefix - 1, value)))
         question->lacks = true;
     return MHD_YES;
 }

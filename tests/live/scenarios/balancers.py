@@ -78,6 +78,7 @@ def check_answers(trial):
             (trial.primary, ("-X", "OPTIONS", "/primary"), "200"), (trial.primary, ("-I", "/leader"), "200"), (standby, ("-I", "/status"), "200"),
             (trial.primary, ("-d", "x=1", "/primary"), "405"), (trial.primary, ("/none",), "404"),
             (standby, ("/primary",), "503"), (standby, ("/replica?lag=1MB",), "200"), (standby, ("/readiness",), "200"),
+            (standby, ("/replica?replication_state=&tag_x=&tag_y&lag=",), "200"), (standby, ("/replica?tag_x=1",), "503"),
             (witness, ("/primary",), "503"), (witness, ("/health",), "503"), (witness, ("/liveness",), "200")):
         found = curl(trial.cluster, node, *code, *words)
         if found != wanted:
