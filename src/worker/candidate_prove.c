@@ -10,6 +10,7 @@
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/conflict_slot.h"
 #include "pg/files/control.h"
 #include "pg/files/hba.h"
 #include "pg/files/named_paths.h"
@@ -174,7 +175,8 @@ int candidate_make_slots(const struct work *work, PGconn *connection, struct err
         failed = name[0] ? prove_make_slot(connection, name, err) : 0;
     for (AUTO(folder) folder = folder_of(path_of("%s/pg_replslot", work->config.data_directory).text);
          !failed && folder_next(&folder);)
-        if (slot_file_read(work->config.data_directory, folder.name, &slot) && !slot.is_logical && slot.lasts)
+        if (slot_file_read(work->config.data_directory, folder.name, &slot) && !slot.is_logical && slot.lasts &&
+            !conflict_slot_is(work->config.data_directory, folder.name))
             failed = prove_make_slot(connection, folder.name, err);
     return failed;
 }

@@ -26,6 +26,7 @@ static const struct {
                          "extending truncated WAL segments\n"
                          "preparing WAL that was overwritten or reset\n"
                          "making standby.signal\n"
+                         "removing the slot for conflict detection\n"
                          "marking the copies of logical slots\n"
                          "writing the settings file\n"
                          "reading the primary's parameters\n"

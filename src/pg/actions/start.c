@@ -23,6 +23,7 @@
 #include "pg/actions/start.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/programs.h"
+#include "pg/files/conflict_slot.h"
 #include "pg/files/data_directory.h"
 #include "pg/files/data_place.h"
 #include "pg/files/foreign_copy.h"
@@ -524,6 +525,11 @@ static int start_await_sync(struct action *action, struct err *err)
     return action_later(action, CHECK_EVERY_MS, start_await_sync);
 }
 
+static int start_remove_conflict_slot(struct action *action, struct err *err)
+{
+    return conflict_slot_remove(action->config->data_directory, err);
+}
+
 static const struct step start_standby_steps[] = {
     { "waiting for dpkg", step_await_package, ALWAYS },
     { "checking the data directory", start_check_directory, ALWAYS },
@@ -532,6 +538,7 @@ static const struct step start_standby_steps[] = {
     { "extending truncated WAL segments", start_extend_segments, ALWAYS },
     { "preparing WAL that was overwritten or reset", start_mend_wal, ALWAYS },
     { "making standby.signal", start_make_signal, ALWAYS },
+    { "removing the slot for conflict detection", start_remove_conflict_slot, ALWAYS },
     { "marking the copies of logical slots", logical_orders_mark, logical_orders_mark_any },
     { "writing the settings file", start_write_settings, ALWAYS },
     { "reading the primary's parameters", start_read_parameters, ALWAYS },

@@ -3,6 +3,7 @@
 
 #include "base/background.h"
 #include "base/clock.h"
+#include "pg/files/conflict_slot.h"
 #include "pg/files/temporary_files.h"
 #include "pg/files/wal_folder.h"
 #include "pg/files/wal_pages.h"
@@ -110,6 +111,7 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
 {
     struct wal_status *wal = &pg->wal;
     struct slot_status slots[SERVER_SLOTS_MAX];
+    uint32_t count = 0;
     int64_t now_us = clock_boot_us();
 
     wal_watch_begin(watch, config);
@@ -119,14 +121,17 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
         wal->slot_count = 0;
     }
     for (uint32_t i = 0; i < answer->slot_count; i++) {
-        slots[i] = answer->slots[i];
-        slots[i].shared = slots[i].kind == SLOT_PHYSICAL && wal_records_has_slot(&watch->shared, slots[i].name);
-        slots[i].decodable =
-            pg->timeline.no == watch->decodable_on.no && wal_records_has_slot(&watch->decodable, slots[i].name);
-        wal_watch_remember(&slots[i], wal, now_us);
+        if (conflict_slot_is(config->data_directory, answer->slots[i].name))
+            continue;
+        struct slot_status *slot = &slots[count++];
+        *slot = answer->slots[i];
+        slot->shared = slot->kind == SLOT_PHYSICAL && wal_records_has_slot(&watch->shared, slot->name);
+        slot->decodable =
+            pg->timeline.no == watch->decodable_on.no && wal_records_has_slot(&watch->decodable, slot->name);
+        wal_watch_remember(slot, wal, now_us);
     }
-    memcpy(wal->slots, slots, answer->slot_count * sizeof slots[0]);
-    wal->slot_count = answer->slot_count;
+    memcpy(wal->slots, slots, count * sizeof slots[0]);
+    wal->slot_count = count;
     wal->known = answer->known;
     wal->more_slots = answer->more_slots;
     wal->more_logical = answer->more_logical;

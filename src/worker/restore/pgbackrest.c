@@ -300,6 +300,20 @@ static int pgbackrest_map_tablespaces(struct restore *restore, const char *set, 
     return failed;
 }
 
+/* From 2.60 on, a page with a wrong checksum would fail the restore. The operator was warned of it. */
+static int pgbackrest_allow_bad_pages(struct restore *restore, struct words *words, struct err *err)
+{
+    struct words help = { .count = 0 };
+    AUTO(buf) output = { .max = INFO_BYTES_MAX };
+
+    if (!restore->copy.backup.has_bad_pages ||
+        pgbackrest_begin(restore, &help, (const char *[]){ "help", "restore", NULL }, NULL) < 0 ||
+        source_run_command(restore, help.items, &output, &(struct err){ 0 }) < 0 ||
+        !strstr((const char *)output.bytes, "--checksum-page-error"))
+        return 0;
+    return words_add(words, "--no-checksum-page-error", err);
+}
+
 static int pgbackrest_unpack(struct restore *restore, struct err *err)
 {
     const struct path set = text_of("--set=%s", restore->copy.backup.name);
@@ -325,6 +339,8 @@ static int pgbackrest_unpack(struct restore *restore, struct err *err)
     int failed = pgbackrest_begin(restore, &words, options, err);
     if (!failed)
         failed = pgbackrest_map_tablespaces(restore, set.text, &words, err);
+    if (!failed)
+        failed = pgbackrest_allow_bad_pages(restore, &words, err);
     restore->copy.verified = true; /* it compares the checksum of each file */
     return failed ? failed : source_run_command(restore, words.items, NULL, err);
 }
