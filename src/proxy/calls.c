@@ -161,6 +161,7 @@ static void call_end(struct net_link *link, const struct err *why, bool answered
     call->heard = false;
     call->ended = true;
     call->silent = !answered;
+    call->foreign = why->code == ERR_STALE;
     if (news)
         calls_update(calls, NULL);
 }
@@ -221,11 +222,32 @@ int calls_open(struct calls *calls, struct err *err)
     return failed;
 }
 
+static void calls_doubt_map(struct calls *calls, uint64_t now_ms)
+{
+    const struct proxy_sight *sight = &calls->servers->sight;
+    const struct call *older = NULL;
+    bool confirmed = false;
+
+    for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX && !confirmed; call++) {
+        confirmed = call->heard && proxy_map_takes(&sight->map, &call->news.map);
+        if (call->heard && proxy_route_voids(sight, &call->news))
+            older = call;
+    }
+    if (confirmed || !older || calls->void_since_ms == 0)
+        calls->void_since_ms = confirmed || !older ? 0 : now_ms;
+    if (calls->void_since_ms == 0 || now_ms - calls->void_since_ms < PROXY_VOID_MS)
+        return;
+    log_line(LOG_WARN, "proxy.went_back", "from=%" PRIu64 " token=%" PRIu64, sight->map.token, older->news.map.token);
+    servers_take(calls->servers, &older->news.map);
+    calls_update(calls, &older->news.map);
+}
+
 bool calls_turn(struct calls *calls)
 {
     const uint64_t now_ms = uv_now(calls->servers->loop);
     bool missing = false;
 
+    calls_doubt_map(calls, now_ms);
     for (struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
         if (!call->address[0] || call->heard)
             continue;
@@ -256,7 +278,14 @@ bool calls_hear_any(const struct calls *calls)
 
 void calls_explain(const struct calls *calls, char *ret_text, size_t size)
 {
+    bool foreign = false;
+
+    for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++)
+        foreign = foreign || (call->foreign && !call->heard);
     (void)text_copy(ret_text, size, calls->disagree ? "the nodes report different clusters" : "no raftmgrd answers");
+    if (foreign)
+        text_add(ret_text, size, ". ",
+                 "If the cluster was created anew, remove this proxy or its container, and make a new one");
     for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
         if (call->heard)
             text_add(ret_text, size, "; ", "%s: cluster %016" PRIx64, call->address, call->news.map.cluster_id);

@@ -17,9 +17,10 @@ struct call {
     uint32_t failures; /* each one moves on to the next address of the name */
     uint32_t refusals; /* in a row */
     uint64_t next_ms;
-    bool heard;  /* `news` came by the present link */
-    bool ended;  /* a link has ended, or the name has no address */
-    bool silent; /* at that end, the host did not answer */
+    bool heard;   /* `news` came by the present link */
+    bool ended;   /* a link has ended, or the name has no address */
+    bool foreign; /* at that end, it belonged to another cluster */
+    bool silent;  /* at that end, the host did not answer */
     struct proxy_news news;
     uint32_t news_sum;
     char problem[2 * TEXT_SIZE]; /* why it has ended */
@@ -33,7 +34,8 @@ struct calls {
     void *ctx;
     uint32_t invitation_sum; /* of the last invitation that has led to news. Another one is believed besides the map */
     struct net *net;
-    bool disagree; /* the nodes of the configuration report different clusters, and none was chosen before */
+    bool disagree;          /* the nodes of the configuration report different clusters, and none was chosen before */
+    uint64_t void_since_ms; /* see proxy_route_voids(); 0: the map is not in doubt */
     struct call rows[CALLS_MAX];
 };
 

@@ -105,7 +105,9 @@ static void relay_send(struct session *session)
     struct relay *relay = session->relay;
     const struct proxy_choice choice = relay_choose(session);
 
-    if (choice.node_id == 0 && (session->offered != 0 || session->client->ended))
+    /* Some drivers close a cancel request's connection as soon as they have sent it. */
+    const bool abandoned = session->client->ended && relay_now(relay) - session->accepted_ms >= CONNECT_MS;
+    if (choice.node_id == 0 && (session->offered != 0 || abandoned))
         relay_close(session);
     if (choice.node_id == 0)
         return;

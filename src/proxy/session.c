@@ -174,7 +174,7 @@ static void session_read_opening(struct session *session)
     const size_t room = OPENING_BYTES_MAX - session->opening.length;
     const ssize_t length = room > 0 ? recv(session->client->fd, chunk, room, 0) : 0;
 
-    if ((length < 0 && !side_would_block()) || (length == 0 && (!session->server || room == 0))) {
+    if ((length < 0 && !side_would_block()) || (length == 0 && (session->opening.length == 0 || room == 0))) {
         relay_take(session, SESSION_OVER);
         return;
     }

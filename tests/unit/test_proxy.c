@@ -52,6 +52,22 @@ static void takes_the_highest_token(void)
     CU_ASSERT_FALSE(proxy_map_takes(&sight.map, &other));
 }
 
+static void goes_back_only_with_the_cluster(void)
+{
+    static struct proxy_news news;
+
+    begin();
+    news = (struct proxy_news){ .lease_ms = 900, .teller = 2, .map = sight.map };
+    news.map.token = 3;
+    CU_ASSERT_FALSE(proxy_route_voids(&sight, &news)); /* it only reads its log */
+    news.claim.writes = PROXY_WRITES_OPEN;
+    CU_ASSERT_TRUE(proxy_route_voids(&sight, &news));
+    sight.map.token = epoch_token(1, 1);
+    CU_ASSERT_FALSE(proxy_route_voids(&sight, &news)); /* it was left behind, and still runs */
+    sight.nodes[0].heard = true;
+    CU_ASSERT_TRUE(proxy_route_voids(&sight, &news));
+}
+
 static void writes_wait_only_for_a_known_reason(void)
 {
     begin();
@@ -295,6 +311,7 @@ static void users_as_people_save_them(void)
 
 static const struct unit_test tests[] = {
     { "it takes the highest token of its own cluster", takes_the_highest_token },
+    { "it goes back to a lower token only with the cluster", goes_back_only_with_the_cluster },
     { "writes wait only for a known reason", writes_wait_only_for_a_known_reason },
     { "writes wait after the lease of a primary whose daemon is gone", writes_wait_after_the_lease },
     { "only a successor ends the primary's sessions", only_a_successor_ends_sessions },

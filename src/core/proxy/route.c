@@ -1,6 +1,8 @@
 /* route.c - see route.h. */
 #include "core/proxy/route.h"
 
+#include "core/epoch.h"
+
 #define DOUBT_MS 3000
 #define UNEVEN_MAX 1 /* so many sessions more than the emptiest standby, and the awaited one is still preferred */
 
@@ -125,6 +127,17 @@ bool proxy_route_ends(const struct proxy_sight *sight, struct proxy_choice choic
         return choice.node_id != sight->map.primary;
     return !node || node->claim.reads == PROXY_READS_BARRED ||
            (node->silent && route_count_missing(sight, choice.node_id) > 0);
+}
+
+/* A lease needs a majority that knows no later token. But after a forced promotion, the old cluster may have one too.
+ */
+bool proxy_route_voids(const struct proxy_sight *sight, const struct proxy_news *news)
+{
+    const struct proxy_node *primary = route_node(sight, sight->map.primary);
+    const bool same_epoch = news->map.token >> EPOCH_TOKEN_SHIFT == sight->map.token >> EPOCH_TOKEN_SHIFT;
+
+    return news->map.cluster_id == sight->map.cluster_id && news->claim.writes == PROXY_WRITES_OPEN &&
+           ((same_epoch && news->lease_ms != 0) || (primary && primary->heard));
 }
 
 static bool route_believes_certificate(const struct proxy_map *map, const struct key_proof *proof,

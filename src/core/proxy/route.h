@@ -10,6 +10,8 @@
 #include "core/proxy/news.h"
 #include "core/trust/keyring.h"
 
+#define PROXY_VOID_MS 5000 /* longer than news stay in use without a heartbeat */
+
 /* What a proxy knows of one member besides the map. */
 struct proxy_node {
     struct proxy_claim claim; /* all zero while its daemon is not heard */
@@ -52,6 +54,12 @@ bool proxy_route_is_sound(const struct proxy_sight *sight);
 bool proxy_route_stands(const struct proxy_sight *sight, struct proxy_choice choice);
 /* A session with this server must be closed. */
 bool proxy_route_ends(const struct proxy_sight *sight, struct proxy_choice choice);
+
+/*
+ * These news contradict the map, although they are older: all nodes have gone back to snapshots. A proxy takes them if
+ * that has been so for PROXY_VOID_MS, and no member has told its map meanwhile.
+ */
+bool proxy_route_voids(const struct proxy_sight *sight, const struct proxy_news *news);
 
 /* The other side of a link is a trusted member of the map's cluster. */
 bool proxy_believes(const struct proxy_map *map, const struct key_proof *proof, const struct key_checks *checks);

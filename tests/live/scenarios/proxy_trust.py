@@ -5,7 +5,7 @@ import signal
 from checks import hold
 from helpers.keys import REGISTER_S, certify, distrust, wait_in_force
 from helpers.proxy import READY_S, Proxy, invitation, later
-from shell import Failure, read_file, stays, wait_for, write_file
+from shell import Failure, read_file, run, stays, wait_for, write_file
 from trial import scenario
 
 OTHER = {"write_listen": "127.0.0.1:7500", "read_listen": ""}
@@ -142,3 +142,30 @@ def proxy_certificates(stage, _note):
         first.rmctl("switchover", timeout_s=REGISTER_S)
         hold("writes follow", proxy.server() == second.host.address)
     cluster.wait_settled()
+
+
+@scenario(durability=(), root=True, bare="its hosts go back to snapshots")
+def proxy_after_snapshots(stage, _note):
+    """All nodes go back to a time before a switchover, and the proxy follows their lower token."""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    cluster.found()
+
+    def while_off(script):
+        for node in cluster.nodes:
+            node.host.freeze()
+        for node in cluster.nodes:
+            node.host.kill()
+            for part in ("state", "data") if node.is_data else ("state",):
+                run(["sh", "-ec", script, node.host.path(part)])
+        for node in cluster.nodes:
+            node.boot()
+        return cluster.wait_settled()
+
+    while_off('cp -a "$0" "$0.snapshot"')
+    with Proxy(cluster).wait_ready() as proxy:
+        for _ in range(3):
+            cluster.wait_settled().rmctl("switchover", timeout_s=REGISTER_S)
+        hold("writes follow", proxy.server() == cluster.wait_settled().host.address)
+        primary = while_off('rm -r "$0"; mv "$0.snapshot" "$0"')
+        hold("writes go back", proxy.server() == primary.host.address)
+        proxy.wait_log("proxy.went_back")
