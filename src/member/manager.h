@@ -129,6 +129,8 @@ void manager_guard(struct manager *manager, bool alive, enum guard_wish mode, in
 void manager_peer_up(struct manager *manager);
 /* From now on, a planned stop of the primary waits for manager_prepared(). */
 void manager_await_preparations(struct manager *manager, bool holds_clients);
+/* While this is set, a restart or the shutdown of the host does not stop the server. */
+void manager_has_readers(struct manager *manager, bool has);
 /* The preparations for a planned stop are over. refusal: why the server must not stop; NULL: it may. */
 void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us);
 /* An operator restarts this node's PostgreSQL, and waits until until_us. */

@@ -58,6 +58,11 @@ void manager_await_preparations(struct manager *manager, bool holds_clients)
     manager->node.holds_clients = holds_clients;
 }
 
+void manager_has_readers(struct manager *manager, bool has)
+{
+    manager->node.has_readers = has;
+}
+
 void manager_prepared(struct manager *manager, const char *refusal, int64_t now_us)
 {
     node_observe_prepared(&manager->node, &manager->cluster, refusal, now_us);

@@ -10,6 +10,7 @@
 #define CHECK_EVERY_US 500000
 #define TELL_EVERY_US (PROXY_HEARTBEAT_MS * INT64_C(500)) /* the daemon has a turn at least once a second */
 #define HOLD_LOOK_US 50000
+#define READERS_US INT64_C(1000000) /* from the last turn in which a standby was offered */
 #define READS_LAG "10MB"
 
 _Static_assert(PROXY_NEWS_BYTES_MAX <= NET_LINK_BYTES_MAX, "news are one message");
@@ -117,6 +118,12 @@ void proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_m
     ret_map->authority_count = net_list_authorities(keeper->net, ret_map->authorities, PROXY_AUTHORITIES_MAX);
 }
 
+static bool proxy_keeper_stops(const struct node_view *node, int64_t now_us)
+{
+    return node->pg.stopping || node->host_stops ||
+           (node->restart == RESTART_CHECKPOINT ? now_us < node->restart_until_us : node->restart != RESTART_NONE);
+}
+
 /* The same checks as for a load balancer. */
 static enum proxy_reads proxy_keeper_judge_reads(const struct proxy_keeper *keeper, int64_t now_us)
 {
@@ -125,7 +132,8 @@ static enum proxy_reads proxy_keeper_judge_reads(const struct proxy_keeper *keep
     struct status_facts facts;
     struct check_node node;
 
-    if (!self || now.node->pg.state != PG_STANDBY || now.node->pg.stopping || self->replication.apply_delay_ms != 0)
+    if (!self || now.node->pg.state != PG_STANDBY || proxy_keeper_stops(now.node, now_us) ||
+        self->replication.apply_delay_ms != 0)
         return PROXY_READS_NONE;
     keeper->control->facts(keeper->control->ctx, now_us, &facts);
     check_node_make(&facts, &node);
@@ -140,7 +148,8 @@ static enum proxy_reads proxy_keeper_judge_reads(const struct proxy_keeper *keep
 static void proxy_keeper_update(struct proxy_keeper *keeper, int64_t now_us)
 {
     const struct manager_snapshot now = manager_snapshot(keeper->control->manager);
-    const uint64_t state = now.cluster->version << 8 | (uint64_t)now.node->pg.state << 1 | now.node->pg.stopping;
+    const uint64_t state =
+        now.cluster->version << 8 | (uint64_t)now.node->pg.state << 1 | proxy_keeper_stops(now.node, now_us);
     struct proxy_news *news = &keeper->news;
     const int64_t lease_ms = (now.node->lease.end_us - now_us) / 1000;
 
@@ -192,6 +201,21 @@ static bool proxy_keeper_await(struct proxy_keeper *keeper, int64_t now_us)
     return false;
 }
 
+/* A standby withdraws its offer before a planned stop. Returns whether the last sessions are getting their time. */
+static bool proxy_keeper_spare_readers(struct proxy_keeper *keeper, int64_t now_us)
+{
+    struct manager *manager = keeper->control->manager;
+    const bool offered = keeper->count > 0 && keeper->news.claim.reads == PROXY_READS_OFFERED;
+
+    if (offered)
+        keeper->offered_at_us = now_us;
+    const bool has = keeper->count > 0 && now_us - keeper->offered_at_us < READERS_US;
+    if (!has && manager_snapshot(manager).node->has_readers)
+        keeper->control->wake(keeper->control->ctx);
+    manager_has_readers(manager, has);
+    return has && !offered;
+}
+
 int64_t proxy_keeper_turn(struct proxy_keeper *keeper, uint64_t hold, uint32_t hold_ms, int64_t now_us)
 {
     struct proxy_claim *claim = &keeper->news.claim;
@@ -202,9 +226,12 @@ int64_t proxy_keeper_turn(struct proxy_keeper *keeper, uint64_t hold, uint32_t h
     }
     claim->hold = hold;
     claim->hold_ms = hold ? hold_ms : 0;
+    if (keeper->count > 0)
+        proxy_keeper_update(keeper, now_us);
+    const bool readers_leave = proxy_keeper_spare_readers(keeper, now_us);
     if (keeper->count == 0)
         return INT64_MAX;
-    proxy_keeper_update(keeper, now_us);
     proxy_keeper_tell(keeper, now_us);
-    return proxy_keeper_await(keeper, now_us) ? now_us + HOLD_LOOK_US : keeper->told_at_us + 2 * TELL_EVERY_US;
+    return proxy_keeper_await(keeper, now_us) || readers_leave ? now_us + HOLD_LOOK_US
+                                                               : keeper->told_at_us + 2 * TELL_EVERY_US;
 }

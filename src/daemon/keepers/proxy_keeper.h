@@ -24,6 +24,7 @@ struct proxy_keeper {
     int64_t told_at_us;    /* and when; 0: one has got none */
     int64_t checked_at_us; /* `reads` of the claim, */
     uint64_t checked_for;  /* with this version of the cluster and this state of the server */
+    int64_t offered_at_us;
     int64_t hold_since_us;
     uint64_t held; /* the stop for which no proxy is awaited any more */
 };

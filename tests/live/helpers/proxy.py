@@ -68,11 +68,12 @@ class Through(Session):
 
 
 class Requests(threading.Thread):
-    """Commits one row after another until the `with` ends, each by a new connection unless `kept`."""
+    """Commits or reads one row after another until the `with` ends, each by a new connection unless `kept`."""
 
     def __init__(self, proxy, port=WRITE_PORT, kept=False):
         super().__init__(daemon=True)
         self.connect, self.kept = lambda: proxy.session(port), kept
+        self.statement = "SELECT 1" if port == READ_PORT else "INSERT INTO live_rows VALUES (-txid_current(), 0, 'request')"
         self.done, self.errors, self.ends = 0, [], threading.Event()
 
     def run(self):
@@ -81,7 +82,7 @@ class Requests(threading.Thread):
                 with self.connect() as session:
                     while True:
                         session.sql("BEGIN")
-                        session.sql("INSERT INTO live_rows VALUES (-txid_current(), 0, 'request')")
+                        session.sql(self.statement)
                         session.sql("COMMIT")
                         self.done += 1
                         if not self.kept or self.ends.wait(0.005):

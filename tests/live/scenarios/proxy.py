@@ -77,16 +77,20 @@ def proxy_planned(trial):
     with Proxy(cluster).wait_ready() as proxy, Proxy(cluster, write_listen="127.0.0.1:7500", read_listen="") as other:
         other.wait_ready()
         trial.fault(now_us())
-        with Requests(proxy) as requests:
+        with Requests(proxy) as requests, Requests(proxy, READ_PORT) as reads:
             trial.primary.rmctl("restart", timeout_s=SWITCHOVER_S)
             requests.go_on()
             trial.primary.rmctl("restart", "--all", timeout_s=2 * SWITCHOVER_S)
             trial.primary = cluster.wait_settled()
+            standby = cluster.others(trial.primary)[0]
+            standby.stop_daemon(signal.SIGPWR)
+            standby.boot()
+            cluster.wait_settled()
             other.process.send_signal(signal.SIGSTOP)
             leaving = trial.primary
             leaving.stop_daemon(signal.SIGPWR)
             requests.go_on()
-        hold(f"no request fails: {requests.errors}", not requests.errors)
+        hold(f"no request fails: {requests.errors + reads.errors}", not requests.errors + reads.errors)
         held = [line for line in leaving.log_tail(300).splitlines() if "proxy.held" in line][-1]
         hold(f"the stop has waited at most its second: {held}", int(held.split(" ms=")[1].split()[0]) < 2000)
 

@@ -12,7 +12,7 @@ void node_stop_with_host(struct node_turn *turn)
 {
     enum act_kind planned = turn->plan->action.kind;
 
-    if (planned == ACT_KILL || planned == ACT_STOP)
+    if (planned == ACT_KILL || planned == ACT_STOP || turn->view->has_readers)
         return;
     turn->plan->forget_directory = false;
     turn->plan->action.kind = ACT_NONE;
@@ -39,7 +39,7 @@ void node_restart_by_order(struct node_turn *turn)
     bool busy = plan->action.kind != ACT_NONE && plan->action.kind != ACT_SLOTS &&
                 plan->action.kind != ACT_CHECKPOINT && plan->action.kind != ACT_RECEIVE;
     bool fails = view->failed_at_us != 0 && view->failed_kind == plan->action.kind;
-    if (view->restart == RESTART_CHECKPOINT && ((busy && !fails) || plan->trouble != TROUBLE_NONE))
+    if (view->restart == RESTART_CHECKPOINT && ((busy && !fails) || plan->trouble != TROUBLE_NONE || view->has_readers))
         return;
     if (primary && view->restart == RESTART_CHECKPOINT) {
         (void)node_want(turn, ACT_CHECKPOINT, CHECKPOINT_TIMEOUT_US, NULL);

@@ -142,6 +142,7 @@ struct node_view {
     /* Stops that an operator or the host has asked for. */
     enum restart_step restart;
     bool host_stops;         /* the host shuts down: the server is stopped, and not started again */
+    bool has_readers;        /* a proxy may just have sent a session to this standby, so a planned stop waits */
     bool holds_clients;      /* a pooler or pre_demote may make clients wait before the primary stops */
     bool prepares_stop;      /* raftmgrd has work to do before the primary stops: it pauses clients */
     uint64_t prepared_for;   /* operation.at of the switchover for which that is done */
