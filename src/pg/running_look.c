@@ -76,7 +76,9 @@ static void running_ended(void *ctx, const struct pg_result *result)
 
     if (result->code == 0)
         return;
-    look->jobs = (struct running_jobs){ .failed = true };
+    if (!look->watches)
+        look->jobs = (struct running_jobs){ 0 };
+    look->jobs.failed = true;
     look->round = look->begun_round;
     look->next_at_us = clock_boot_us() + AGAIN_US;
     pg_refresh(ctx);
@@ -94,7 +96,9 @@ void running_look_turn(struct pg *pg, uint64_t round, bool runs)
 
     if (!runs || look->begun_round != round || look->state != pg->probe.status.state) {
         action_drop(task);
-        look->jobs = (struct running_jobs){ 0 };
+        /* The automatic restart would begin in a moment without the list, so only an answer ends a backup. */
+        if (!look->watches || look->state != pg->probe.status.state)
+            look->jobs = (struct running_jobs){ 0 };
         look->asked_at_us = look->begun_round != round ? now_us : 0;
         look->begun_round = round;
         look->state = pg->probe.status.state;

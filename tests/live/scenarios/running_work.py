@@ -105,6 +105,7 @@ def restart_awaits_backup(stage: Any, note: Callable[[str], None]) -> None:
             os.replace(shutil.copy(program, program + ".new"), program)
         for node, (backup, name) in backups.items():
             wait_says(cluster.witnesses[0], f"{node.name}: {WAITS} {name}, for at most 6 h")
+            primary.rmctl("switchover", "--dry-run", check=False)   # it makes each node look anew
             stays("the same server", lambda node=node: node.postmaster() == servers[node], 10, 0.5)
             hold("the backup runs", backup.poll() is None)
             backup.kill()
