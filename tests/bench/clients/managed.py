@@ -11,7 +11,7 @@ from cluster import Node
 from helpers.proxy import POOLED_PORT, WRITE_PORT, Proxy
 from helpers.routes import HAPROXY, HTTP_PORT
 from peers.contender import Contender
-from peers.ours import Raftmgr
+from peers.ours import Raftmgr, RaftmgrVm
 from peers.patroni import Patroni
 from shell import wait_for
 
@@ -84,6 +84,10 @@ class OurProxy(Managed, Raftmgr):
         node.stop_daemon(signal.SIGKILL)
         time.sleep(RESTART_S)
         node.start_daemon()
+
+
+class OurProxyOnVirtualMachines(OurProxy, RaftmgrVm):
+    """It has the timeouts of the production checklist."""
 
 
 class PatroniHaproxy(Managed, Patroni):
