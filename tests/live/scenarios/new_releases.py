@@ -19,7 +19,8 @@ SLOT = "SELECT 1 FROM pg_replication_slots WHERE slot_name = 'pg_conflict_detect
 def conflict_slot(trial: Trial) -> None:
     """the slot for retain_dead_tuples is no problem, and does not stay on a former primary"""
     old, new = trial.primary, trial.standbys[0]
-    old.sql("CREATE SUBSCRIPTION kept CONNECTION 'dbname=none' PUBLICATION none WITH (connect = false, retain_dead_tuples = true)",
+    old.sql("CREATE SUBSCRIPTION kept CONNECTION 'dbname=none' PUBLICATION none"
+            " WITH (connect = false, retain_dead_tuples = true)",
             database="app")
     wait_for("the slot", lambda: old.sql(SLOT), WAIT_S, 0.2)
     stays("status to ignore the slot", lambda: "pg_conflict_detection" not in old.status_text(), 10, 1)

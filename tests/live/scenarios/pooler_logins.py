@@ -65,7 +65,8 @@ def pooled_logins(trial: Trial) -> None:
     hold("PgBouncer and a client of another database live on", pooler.process.poll() is None and bystander.poll() is None)
     wait_for("the end of each login", lambda: "|quiet|cl_" not in pooler.by_hand("SHOW SOCKETS"), LED_S, 0.3)
     wait_for("PgBouncer to count only the clients that it has", lambda: int(
-        pooler.by_hand("SHOW LISTS").split("used_clients|")[1].split()[0]) == pooler.by_hand("SHOW SOCKETS").count("|cl_"), LED_S, 0.3)
+        pooler.by_hand("SHOW LISTS").split("used_clients|")[1].split()[0]) == pooler.by_hand("SHOW SOCKETS").count("|cl_"),
+        LED_S, 0.3)
     hold("max_client_conn is the operator's", pooler.has_own_limit())
     trial.note(f"{client.count_in('refused', 'logins.log')} logins were refused")
     trial.thawed_us = trial.primary.host.thaw()

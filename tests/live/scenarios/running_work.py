@@ -60,7 +60,8 @@ def switchover_names_work(trial: Trial) -> None:
         backup.send_signal(signal.SIGSTOP)
         work.callback(backup.kill)
         work.callback(start_base_backup(target).kill)
-        work.callback(start(primary, "application_name = 'barman'", "env", "PGAPPNAME=barman", "psql", "-c", "\\! sleep 600").kill)
+        work.callback(start(primary, "application_name = 'barman'", "env", "PGAPPNAME=barman",
+                            "psql", "-c", "\\! sleep 600").kill)
         idle.sql("BEGIN; INSERT INTO held VALUES (1); SELECT 'a secret'")
         work.callback(start(primary, "query ~ '^CREATE INDEX'", "psql", "-c", "CREATE INDEX CONCURRENTLY ON held (id)").kill)
         idle.sql(f"SELECT 'a secret', pg_sleep({OLD_S})")
@@ -98,12 +99,13 @@ def restart_awaits_backup(stage: Any, note: Callable[[str], None]) -> None:
     primary.sql("CREATE TABLE held (id int); GRANT ALL ON held TO writer", database="app")
     with client_session(primary, "locker") as locker:
         locker.sql("BEGIN; LOCK held")
-        backups = {standby: (start_base_backup(standby), "a base backup"), primary: (start_dump(primary), "a backup by pg_dump")}
+        backups = {standby: start_base_backup(standby), primary: start_dump(primary)}
         servers = {node: node.postmaster() for node in backups}
         for node in backups:
             program = os.path.join(node.settings["pg_bindir"], "postgres")
             os.replace(shutil.copy(program, program + ".new"), program)
-        for node, (backup, name) in backups.items():
+        for node, backup in backups.items():
+            name = "a base backup" if node is standby else "a backup by pg_dump"
             wait_says(cluster.witnesses[0], f"{node.name}: {WAITS} {name}, for at most 6 h")
             primary.rmctl("switchover", "--dry-run", check=False)   # it makes each node look anew
             stays("the same server", lambda node=node: node.postmaster() == servers[node], 10, 0.5)
