@@ -11,6 +11,7 @@
 #include "core/log/codec.h"
 #include "core/server/server_details.h"
 #include "unit/status_world.h"
+#include "view/proxy_view.h"
 
 #define EVERYONE 0x80
 #define LINES_MAX 4
@@ -170,6 +171,12 @@ static bool schema_written(void *ctx, const char **ret_problem)
     return true;
 }
 
+static void proxy_map(void *ctx, struct proxy_map *ret_map)
+{
+    (void)ctx;
+    proxy_view_map(manager_snapshot(world.facts.manager).cluster, ret_map);
+}
+
 static const char *schema_origin(void *ctx)
 {
     (void)ctx;
@@ -184,6 +191,7 @@ static const struct control control = {
     .pg_status = &world.manager.node.pg,
     .wake = do_nothing,
     .facts = facts,
+    .proxy_map = proxy_map,
     .server_details = server_details,
     .try_parameter = try_parameter,
     .rule_digest = rule_digest,
