@@ -2,6 +2,8 @@
 #ifndef RAFTMGR_CORE_PROXY_DEFAULTS_H
 #define RAFTMGR_CORE_PROXY_DEFAULTS_H
 
+#include "base/base.h"
+
 #define PROXY_HOST "127.0.0.1"
 #define PROXY_WRITE_PORT 7432
 #define PROXY_READ_PORT 7433
