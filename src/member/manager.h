@@ -165,10 +165,8 @@ void manager_left_behind(struct manager *manager, bool stays);
 void manager_leave(struct manager *manager, uint32_t restart_ms, int64_t now_us);
 /* After manager_leave(): nothing is left to wait for. */
 bool manager_may_end(const struct manager *manager, int64_t now_us);
-/*
- * The daemon is about to end, and PostgreSQL stays. Reports this to the other members, which then count the primary as
- * healthy until its lease ends. manager_turn() must not be called afterwards.
- */
+/* The daemon is about to end, and PostgreSQL stays. Reports this to the other members, which then count the primary as
+ * healthy until its lease ends. manager_turn() must not be called afterwards. */
 void manager_farewell(struct manager *manager, int64_t now_us);
 
 /*
