@@ -516,7 +516,7 @@ PARALLEL = $(if $(filter -j%,$(MAKEFLAGS)),,-j$(JOBS))
 test-strict test-both test-all check clang: export WERROR := -Werror
 # $(call run_steps,LETTER) runs the rows of tests/schedule.txt that have this letter. They use the variables below.
 run_steps = tools/tally.sh $(BUILD)/log \
-	$(call once,STEPS_$(1),$(shell awk -v letter=$(1) -v without=$(STEP_LEFT_OUT) -f tools/schedule.awk tests/schedule.txt))
+	$(call once,STEPS_$(1),$(shell awk -v letter=$(1) -v without='$(STEP_LEFT_OUT)' -f tools/schedule.awk tests/schedule.txt))
 # Meanwhile no other make may read or write the build directory of the sanitizers.
 MAKE_BESIDE = $(MAKE) BUILD=$(SANITIZED) SANITIZED=$(SANITIZED)
 RUN_SUITES = BUILD=$(SANITIZED) tools/sanitized.sh $(SANITIZED) unit
@@ -531,10 +531,11 @@ WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_se
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-# LONG_LIVE=no also omits the restore, the major upgrade, a partition and two tests of damaged WAL. The gate runs them.
+# LONG_LIVE=no also omits the restore, the major upgrade, five more live tests, the exhaustive suites and the check of
+# headers. The gate runs them.
 ifeq ($(LONG_LIVE),no)
-NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut
-STEP_LEFT_OUT := live-upgrade
+NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut rehearsal-plain-server logical-there-and-back
+STEP_LEFT_OUT := live-upgrade,unit-walks&,hdr-check&
 endif
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need

@@ -1,5 +1,5 @@
 # schedule.awk - prints the rows of tests/schedule.txt that have `letter` as arguments for tools/tally.sh, except for the
-# step `without`. The Makefile then expands their variables.
+# steps `without`, which have commas between them. The Makefile then expands their variables.
 
 /^(#|$)/ {
     next
@@ -11,7 +11,7 @@ $1 !~ /^[T-][S-][B-][A-][C-]$/ || NF < 2 || /["#]/ {
     exit 1
 }
 
-index($1, letter) && $2 != without {
+index($1, letter) && !index("," without ",", "," $2 ",") {
     name = goal = $2
     sub(/&$/, "", goal)
     sub(/^[^ ]+ +[^ ]+ */, "")
