@@ -7,7 +7,6 @@ import sys
 
 ROOT = pathlib.Path(__file__).parent.parent.parent
 ROUNDING_S = 0.0501
-ROUTE = "connection string of `rmctl dsn`"
 # The ways in which the README gives the time of a failover.
 FAILOVER_TIME = r"Failover in |Failover time:|\| host lost \||unreachable for \d"
 
@@ -21,9 +20,9 @@ def outages(page):
 
 
 def check_application():
-    """Each section with the time of a failover also has the outage on virtual machines with the recommended route."""
-    table = (ROOT / "docs/performance.md").read_text(encoding="utf-8").split("| timeouts for virtual machines |")[1]
-    figure = round(float(re.search(rf"^\| {ROUTE} \| .* \| (.*) \|$", table, re.MULTILINE)[1]))
+    """Each section with the time of a failover also has the outage on virtual machines through the proxy."""
+    page = (ROOT / "docs/performance.md").read_text(encoding="utf-8")
+    figure = round(float(re.search(r"^\| host lost, \[on virtual machines[^|]*\|[^|]*\| ([\d.]+) ", page, re.MULTILINE)[1]))
     for section in (ROOT / "README.md").read_text(encoding="utf-8").split("\n## "):
         shown = set(re.findall(r"an application sees about (\d+) s", section))
         if (shown or re.search(FAILOVER_TIME, section)) and shown != {str(figure)}:
