@@ -13,7 +13,9 @@ import clusters
 import findings
 import safeguards
 import unchanged
-from project import EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, ROOT, Skipped, build, docker, has_base, options
+import upgrades
+from project import (EARLIER_IMAGE, EARLIER_TREE, OWN_IMAGE, PREVIOUS_ADOPTING_IMAGE, PREVIOUS_IMAGE, PREVIOUS_TREE, ROOT,
+                     Skipped, build, docker, has_base, options)
 from shell import Failure, write_file
 
 OWN_BUILD, ADOPTING_BUILD = "Build the image:", "No image of raftmgr is published"
@@ -35,7 +37,7 @@ def archives():
         docker("rmi", f"localhost/{name}")
 
 
-# Each group has its cases, and what they need. The first five run by default.
+# Each group has its cases, and what they need. The first seven run by default.
 GROUPS = {
     "findings": ([case for name, case in vars(findings).items() if name[0] == "d" and name[1].isdigit()], {"own", "earlier"}),
     "example": ([clusters.own_example], {"own"}),
@@ -44,6 +46,8 @@ GROUPS = {
                      adoptions.refusals, adoptions.misplaced_data, adoptions.official_still_runs, adoptions.own_configuration,
                      adoptions.failed_init, adoptions.killed], {"base", "adopting"}),
     "safeguards": (safeguards.CASES, {"base", "adopting"}),
+    "upgrade": ([upgrades.required_steps], {"own", "previous"}),
+    "upgrade-on-postgres": ([upgrades.unchanged_file], {"base", "adopting", "previous-adopting"}),
     "short": ([clusters.short], {"own"}),
     "build": ([real_build], {"base"}),
     "archives": ([archives], {"own", "earlier", "pause"}),
@@ -59,7 +63,7 @@ def name_of(case):
 def choose(names):
     """Returns each chosen case with its needs."""
     chosen = {}
-    for name in names or list(GROUPS)[:5]:
+    for name in names or list(GROUPS)[:7]:
         found = {case: needs for group, (cases, needs) in GROUPS.items() for case in cases if name in (group, name_of(case))}
         if not found:
             sys.exit(f"docker: '{name}' is neither a case nor one of the groups {', '.join(GROUPS)}")
@@ -70,7 +74,7 @@ def choose(names):
 @functools.cache
 def provide(need):
     """Builds an image, once. Returns why that cannot be done, or None."""
-    if need in ("base", "adopting") and not has_base():
+    if need in ("base", "adopting", "previous-adopting") and not has_base():
         return f"the engine has no image {options.base}: see DOCKER_IMAGES in tests/docker/engine"
     if need == "own":
         build(OWN_BUILD)
@@ -78,6 +82,10 @@ def provide(need):
         build(OWN_BUILD, EARLIER_TREE, "earlier-stage", EARLIER_IMAGE)
     elif need == "adopting":
         build(ADOPTING_BUILD)
+    elif need == "previous":
+        build(OWN_BUILD, PREVIOUS_TREE, "previous-stage", PREVIOUS_IMAGE)
+    elif need == "previous-adopting":
+        build(ADOPTING_BUILD, PREVIOUS_TREE, "previous-stage", PREVIOUS_ADOPTING_IMAGE)
     return None
 
 

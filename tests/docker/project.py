@@ -18,8 +18,9 @@ from shell import Failure, Hopeless, read_file, run, wait_for, write_file
 
 TOP = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 ROOT = os.path.join(TOP, "build", "docker")
-EARLIER_TREE = os.path.join(ROOT, "earlier")
+EARLIER_TREE, PREVIOUS_TREE = os.path.join(ROOT, "earlier"), os.path.join(ROOT, "previous")
 OWN_IMAGE, EARLIER_IMAGE, ADOPTING_IMAGE = "raftmgr-test", "raftmgr-test-earlier", "raftmgr-test-postgres"
+PREVIOUS_IMAGE, PREVIOUS_ADOPTING_IMAGE = "raftmgr-test-previous", "raftmgr-test-previous-postgres"
 PASSWORD = "for-the-application"
 SETTLE_S = 180
 BUILD_S = 3600
@@ -70,9 +71,9 @@ def example(name, tree=TOP):
     return as_tested(read_file(os.path.join(tree, "docs", "examples", name)))
 
 
-def printed(phrase):
+def printed(phrase, tree=TOP):
     """Returns the first block of commands, or of YAML, after this phrase of the manual."""
-    _, found, rest = read_file(os.path.join(TOP, "docs", "containers.md")).partition(phrase)
+    _, found, rest = read_file(os.path.join(tree, "docs", "containers.md")).partition(phrase)
     hold(f"the manual says '{phrase}'", found)
     indented, fenced = re.search(r"\n\n(?:((?:    .*\n)+)|```yaml\n((?s:.*?))```)", rest).groups()
     return as_tested(fenced or re.sub(r"(?m)^    ", "", indented))

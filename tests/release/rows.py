@@ -108,9 +108,9 @@ def packages():
     yield Test("packages/tarball", "make tarball", lacks=NO_ROOT)
     yield Test("packages/rpm", "make rpm")
     yield Test("packages/rpm-13", "SUITE=trixie tools/fresh.sh 'make rpm'", lacks=NO_ROOT)
-    for part in ("short", "findings", "example", "mixed"):
+    for part in ("short", "findings", "example", "mixed", "upgrade"):
         yield Test(f"docker/{part}", f"make test-docker T={part}", lacks=NO_ROOT)
-    for part in ("on-postgres", "build"):
+    for part in ("on-postgres", "safeguards", "upgrade-on-postgres", "build"):
         yield Test(f"docker/{part}", f"make test-docker T={part}", lacks=NO_ROOT or NO_BASE_IMAGE)
     yield Test("hosts/rpm", "make test-hosts-rpm", HOSTS_BUILT, lacks=NO_HOSTS)
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
