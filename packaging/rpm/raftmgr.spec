@@ -126,7 +126,8 @@ if [ "$1" -gt 1 ]; then
     # Each daemon is back while its lease is valid: PostgreSQL goes on.
     systemctl try-restart %{units} || :
 else
-    for unit in %{_sysconfdir}/systemd/system/multi-user.target.wants/raftmgrd*.service; do
+    wants=%{_sysconfdir}/systemd/system/multi-user.target.wants
+    for unit in "$wants"/raftmgrd*.service "$wants"/raftmgr-p*@*.service; do
         [ ! -L "$unit" ] || systemctl start "${unit##*/}" || :
     done
 fi
