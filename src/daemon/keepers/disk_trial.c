@@ -26,7 +26,9 @@
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
 #define NO_FILES (-1)                  /* beside the values of errno */
 #define NO_ANSWER (-2)
-#define PROOFS_MAX 32 /* further devices are judged without a proof */
+#define PROOFS_MAX 32    /* further devices are judged without a proof */
+#define TRIED_IN_ROUND 4 /* so many tablespaces have their turn in a trial, beside the first one of each device */
+#define DEVICES_MAX 32   /* those on further devices are tried each time */
 
 static const enum hindrance kinds[DISK_TRIAL_KINDS] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
 
@@ -47,6 +49,8 @@ struct disk_results {
     uint64_t room_bytes;                   /* how much must be free there, */
     _Atomic dev_t device;                  /* and on which device that is; 0: not known */
     _Atomic pid_t child;                   /* the last one, or the thread while it looks for a tablespace */
+    size_t round;                          /* the number of this trial */
+    struct path failed;                    /* the tablespace that failed in the trial before */
     struct {
         _Atomic dev_t device;
         _Atomic enum disk_proof proof;
@@ -207,19 +211,45 @@ static bool disk_trial_in_child(void (*write_to)(struct disk_results *, const ch
            DISK_CHILD_DONE;
 }
 
-/* A tablespace whose disk is not mounted lacks the directory of its version. */
-static void disk_trial_try_tablespace(struct disk_results *results, const char *link)
+/* The tablespaces to which this trial has written. */
+struct disk_tried {
+    dev_t devices[DEVICES_MAX];
+    size_t count;
+    struct path version; /* the name of the last one's directory */
+};
+
+static bool disk_trial_has_tried(const struct disk_tried *tried, dev_t device)
+{
+    for (size_t i = 0; i < tried->count; i++)
+        if (tried->devices[i] == device)
+            return true;
+    return false;
+}
+
+/*
+ * A tablespace whose disk is not mounted lacks the directory of its version. If its device has just taken a write, only
+ * a quota could refuse one that access() permits. That is left to the tablespace's turn.
+ */
+static void disk_trial_try_tablespace(struct disk_results *results, struct disk_tried *tried, const char *link,
+                                      bool has_turn)
 {
     glob_t versions = { 0 };
 
     results->child = gettid();
     if (!disk_trial_go_to(results, HINDRANCE_TABLESPACE, link, ""))
         return;
-    if (glob(path_of("%s/PG_*", link).text, GLOB_NOESCAPE, NULL, &versions) == 0)
-        results->complete =
-            disk_trial_in_child(disk_trial_try_version, results, versions.gl_pathv[versions.gl_pathc - 1]);
-    else
+    const bool is_known = disk_trial_has_tried(tried, results->device);
+    if (is_known && !has_turn && access(path_in(link, tried->version.text).text, R_OK | W_OK | X_OK) == 0)
+        return;
+    if (glob(path_of("%s/PG_*", link).text, GLOB_NOESCAPE, NULL, &versions) == 0) {
+        const char *version = versions.gl_pathv[versions.gl_pathc - 1];
+        results->complete = disk_trial_in_child(disk_trial_try_version, results, version);
+        tried->version = path_of("%s", path_name(version));
+        if (!is_known && tried->count < DEVICES_MAX)
+            tried->devices[tried->count++] = results->device;
+    } else {
         disk_trial_note(results, ENOENT);
+    }
     globfree(&versions);
 }
 
@@ -228,6 +258,7 @@ static void disk_trial_run(void *job)
 {
     struct disk_results *results = job;
     const char *data_directory = results->data.text[0] ? results->data.text : NULL;
+    struct disk_tried tried = { 0 };
     glob_t links = { 0 };
 
     results->device = 0;
@@ -235,8 +266,11 @@ static void disk_trial_run(void *job)
     if (!results->complete || !data_directory)
         return;
     (void)glob(path_of("%s/pg_tblspc/[0-9]*", data_directory).text, GLOB_NOESCAPE, NULL, &links);
+    const size_t rounds = (links.gl_pathc + TRIED_IN_ROUND - 1) / TRIED_IN_ROUND;
     for (size_t i = 0; i < links.gl_pathc && results->complete; i++)
-        disk_trial_try_tablespace(results, links.gl_pathv[i]);
+        disk_trial_try_tablespace(results, &tried, links.gl_pathv[i],
+                                  i % rounds == results->round % rounds ||
+                                      strcmp(links.gl_pathv[i], results->failed.text) == 0);
     globfree(&links);
 }
 
@@ -378,6 +412,9 @@ static void disk_trial_begin(struct disk_trial *trial, struct disk_job *job, con
     results->syncs = results->through || (pg->state == PG_STANDBY && disk_trial_sync_is_due(results, now_us));
     results->synced_us = results->syncs ? now_us : results->synced_us;
     results->wal_device = trial->usual.results->wal_device;
+    results->round++;
+    results->failed =
+        path_of("%s", results->places[HINDRANCE_TABLESPACE].error ? results->places[HINDRANCE_TABLESPACE].path : "");
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
     results->vacant = pg->volume_way == WAY_OF_VOLUME_CREATE;

@@ -1,49 +1,50 @@
-/* volume_stamps.c - see volume_stamps.h. docs/internals/formats.md describes the record. */
+/* volume_stamps.c - see volume_stamps.h. */
 #include "pg/files/volume_stamps.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <unistd.h>
 
-#include "base/crc.h"
 #include "base/file.h"
 #include "base/rand.h"
-#include "base/state_file.h"
 #include "base/text.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/control.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/volume_record.h"
 #include "pg/files/wal.h"
 
-#define STAMP "pgsql_tmp.raftmgr-"
-#define RECORD_PATH "%s/global/" STAMP "volumes"
-#define LOST_PATH "%s/global/" STAMP "lost"
-#define FILES_FIELD "files_"
-#define RECORD_BYTES_MAX (1U << 20)
+#define LOST_PATH "%s/global/" VOLUME_STAMP "lost"
 #define SECOND_NS UINT64_C(1000000000)
-#define BORN_UNKNOWN 1 /* the file system keeps no creation times */
+#define BORN_UNKNOWN 1  /* the file system keeps no creation times */
+#define READ_IN_ROUND 4 /* so many volumes have their turn in a round */
+#define DEVICES_MAX 32  /* the tablespaces on further devices are read in each round */
+#define VACANT_LINKS 2  /* of a directory without subdirectories. File systems that do not count them show 1 */
 
-/* The fields of the record that concern all volumes. */
-struct record_head {
-    uint64_t server;
-    uint64_t checkpoint;
-    uint64_t written;       /* the record's own creation time */
-    struct control control; /* the present one */
+/* The devices of which this scan has read a stamped tablespace. */
+struct read_devices {
+    dev_t devices[DEVICES_MAX];
+    size_t count;
 };
 
-/* The creation time in nanoseconds. Where that is not kept: the inode number, or BORN_UNKNOWN. 0: no such file. */
+/* The creation time in nanoseconds. Where that is not kept: the inode number, or BORN_UNKNOWN. */
+static uint64_t stamps_birth_of(const struct statx *found, bool or_inode)
+{
+    if (found->stx_mask & STATX_BTIME && found->stx_btime.tv_sec > 0)
+        return (uint64_t)found->stx_btime.tv_sec * SECOND_NS + found->stx_btime.tv_nsec;
+    return or_inode ? found->stx_ino : BORN_UNKNOWN;
+}
+
+/* 0: there is no such file. */
 static uint64_t stamps_stat_birth(const char *path, int flags, bool or_inode)
 {
     struct statx found;
 
-    if (statx(AT_FDCWD, path, flags, STATX_BTIME | STATX_INO, &found) < 0)
-        return 0;
-    if (found.stx_mask & STATX_BTIME && found.stx_btime.tv_sec > 0)
-        return (uint64_t)found.stx_btime.tv_sec * SECOND_NS + found.stx_btime.tv_nsec;
-    return or_inode ? found.stx_ino : BORN_UNKNOWN;
+    return statx(AT_FDCWD, path, flags, STATX_BTIME | STATX_INO, &found) < 0 ? 0 : stamps_birth_of(&found, or_inode);
 }
 
 static uint64_t stamps_read_birth(const char *path, bool or_inode)
@@ -65,21 +66,20 @@ static struct path stamps_directory_path(const struct volume_scan *scan, const s
     return volume->oid == 0 ? top : path_of("%s/%s", top.text, scan->version);
 }
 
+static struct path stamps_path(const char *directory, uint64_t id, uint64_t count)
+{
+    return path_of("%s/" VOLUME_STAMP "%" PRIx64 "-%" PRIx64, directory, id, count);
+}
+
 static bool stamps_parse_name(const char *name, uint64_t *ret_id, uint64_t *ret_count)
 {
     char *end;
 
-    if (strncmp(name, STAMP, strlen(STAMP)) != 0)
+    if (strncmp(name, VOLUME_STAMP, strlen(VOLUME_STAMP)) != 0)
         return false;
-    *ret_id = strtoull(name + strlen(STAMP), &end, 16);
+    *ret_id = strtoull(name + strlen(VOLUME_STAMP), &end, 16);
     *ret_count = *end == '-' ? strtoull(end + 1, &end, 16) : 0;
     return *ret_count != 0 && *end == '\0';
-}
-
-/* The name begins with an OID, as those of tablespaces, databases and permanent relations do. */
-static bool stamps_is_numbered(const char *name)
-{
-    return name[0] >= '1' && name[0] <= '9';
 }
 
 static bool stamps_wal_is_separate(const char *data_directory)
@@ -93,7 +93,7 @@ bool volume_stamps_apply(const char *data_directory)
 {
     AUTO(folder) spaces = folder_of(path_of("%s/pg_tblspc", data_directory).text);
 
-    return folder_next(&spaces) || file_exists(path_of(RECORD_PATH, data_directory).text) ||
+    return folder_next(&spaces) || file_exists(path_of(VOLUME_RECORD_PATH, data_directory).text) ||
            stamps_wal_is_separate(data_directory);
 }
 
@@ -114,108 +114,6 @@ uint64_t volume_stamps_name_server(const char *data_directory, pid_t postmaster)
     return stamps_read_birth(path_of("%s/postmaster.pid", data_directory).text, true) ^ (uint64_t)postmaster << 32;
 }
 
-/* --- the record --- */
-
-/* Returns the volume with this OID, and adds it if necessary. NULL: there are too many. */
-static struct volume *stamps_find_volume(struct volume_scan *scan, uint32_t oid)
-{
-    for (uint32_t i = 0; i < scan->count; i++)
-        if (scan->volumes[i].oid == oid)
-            return &scan->volumes[i];
-    if (scan->count == VOLUMES_MAX)
-        return NULL;
-    struct volume *volumes = realloc(scan->volumes, (scan->count + 1) * sizeof *volumes);
-    assert(volumes); /* out of memory */
-    scan->volumes = volumes;
-    volumes[scan->count] = (struct volume){ .oid = oid };
-    return &volumes[scan->count++];
-}
-
-static void stamps_parse_volume(struct volume_scan *scan, char *at)
-{
-    struct volume *volume = stamps_find_volume(scan, (uint32_t)strtoul(at, &at, 10));
-
-    if (!volume)
-        return;
-    volume->record.id = strtoull(at, &at, 16);
-    volume->record.count = strtoull(at, &at, 16);
-    volume->record.birth = strtoull(at, &at, 16);
-    volume->record.data_born = strtoull(at, &at, 16);
-    (void)text_copy(volume->target, sizeof volume->target, at + (*at == ' '));
-}
-
-/* These numbers have a line of their own, which earlier releases skip. */
-static void stamps_parse_files(struct volume_scan *scan, char *at)
-{
-    struct volume *volume = stamps_find_volume(scan, (uint32_t)strtoul(at, &at, 10));
-
-    if (!volume)
-        return;
-    volume->record.files.filled = strtoull(at, &at, 16);
-    volume->record.files.empty = strtoull(at, &at, 16);
-    volume->record.files.changed_ns = strtoull(at, &at, 16);
-    volume->record.link_born = strtoull(at, &at, 16);
-}
-
-/*
- * A record that is damaged, or that has come with a copy of another node's files, counts as none. False: it must not be
- * replaced, because a later release has written it, or because it cannot be read at the moment.
- */
-static bool stamps_read_record(struct volume_scan *scan, struct record_head *ret)
-{
-    const struct path path = path_of(RECORD_PATH, scan->data_directory);
-    AUTO(buf) text = { 0 };
-    uint64_t node_id;
-    uint64_t crc;
-    char *rest = NULL;
-
-    int failed = state_file_read(path.text, &text, NULL);
-    if (failed)
-        return failed == -ERR_NOT_FOUND || failed == -ERR_CORRUPT;
-    if (!state_file_number(&text, "node", &node_id) || node_id != (uint64_t)scan->node_id ||
-        !state_file_number(&text, "checksum", &crc))
-        return true;
-    char *lines = (char *)text.bytes;
-    const char *end = strstr(lines, "\nchecksum ");
-    if (!end || crc_of(text.bytes, (size_t)(end + 1 - lines)) != crc)
-        return true;
-    (void)state_file_number(&text, "server", &ret->server);
-    (void)state_file_number(&text, "checkpoint", &ret->checkpoint);
-    ret->written = stamps_read_birth(path.text, false);
-    for (char *line = strtok_r(lines, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
-        if (line[0] == '0' || stamps_is_numbered(line))
-            stamps_parse_volume(scan, line);
-        else if (strncmp(line, FILES_FIELD, strlen(FILES_FIELD)) == 0)
-            stamps_parse_files(scan, line + strlen(FILES_FIELD));
-    return true;
-}
-
-static int stamps_write_record(const struct volume_scan *scan, struct err *err)
-{
-    const struct path path = path_of(RECORD_PATH, scan->data_directory);
-    AUTO(buf) text = { .max = RECORD_BYTES_MAX - 1 };
-
-    buf_print(&text, "node %" PRIx32 "\nserver %" PRIx64 "\ncheckpoint %" PRIx64 "\n", (uint32_t)scan->node_id,
-              scan->runs ? scan->server : 0, scan->checkpoint);
-    size_t head_length = text.length;
-    for (uint32_t i = 0; i < scan->count; i++) {
-        const struct volume *volume = &scan->volumes[i];
-        const struct volume_record *record = &volume->record;
-        if (volume->found.unlinked)
-            continue;
-        buf_print(&text, "%" PRIu32 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %s\n", volume->oid, record->id,
-                  record->count, record->birth, record->data_born, volume->target);
-        buf_print(&text, FILES_FIELD "%" PRIu32 " %" PRIx64 " %" PRIx64 " %" PRIx64 " %" PRIx64 "\n", volume->oid,
-                  record->files.filled, record->files.empty, record->files.changed_ns, record->link_born);
-    }
-    if (text.length == head_length)
-        return file_remove(path.text, err);
-    buf_print(&text, "checksum %" PRIx32 "\n" STATE_FILE_VERSION_LINE, crc_of(text.bytes, text.length));
-    if (text.failed)
-        return err_set(err, ERR_TOO_BIG, "file '%s' would be too large", path.text);
-    return data_directory_write(scan->data_directory, path.text, text.bytes, text.length, err);
-}
-
 /* --- reading the volumes --- */
 
 /* A dropped relation leaves an empty file until the next checkpoint, so only a file with content counts. */
@@ -228,7 +126,7 @@ static void stamps_read_database(const char *path, const struct record_head *hea
     if (born != 0 && (born <= volume->record.data_born || born < head->written))
         found->has_survivor = true;
     while ((found->data_born == 0 || born < found->data_born) && born != 0 && folder_next(&files))
-        if (stamps_is_numbered(files.name) && file_size(files.path.text) > 0)
+        if (volume_is_numbered(files.name) && file_size(files.path.text) > 0)
             found->data_born = born;
     found->unreadable = found->unreadable || (files.error && files.error != ENOENT);
 }
@@ -251,10 +149,10 @@ static struct volume_files stamps_count_files(const char *directory, bool is_cop
     struct stat found;
 
     for (AUTO(folder) databases = folder_of(directory); folder_next(&databases);) {
-        if (!stamps_is_numbered(databases.name))
+        if (!volume_is_numbered(databases.name))
             continue;
         for (AUTO(folder) files = folder_of(databases.path.text); folder_next(&files);) {
-            if (!stamps_is_numbered(files.name) || stat(files.path.text, &found) < 0)
+            if (!volume_is_numbered(files.name) || stat(files.path.text, &found) < 0)
                 continue;
             uint64_t changed_ns = (uint64_t)found.st_mtim.tv_sec * SECOND_NS + (uint64_t)found.st_mtim.tv_nsec;
             count.empty += found.st_size == 0;
@@ -289,7 +187,7 @@ static void stamps_read_directory(const char *path, const struct record_head *he
         if (!stamps_parse_name(entries.name, &id, &count)) {
             if (volume->oid == 0)
                 stamps_read_wal_entry(entries.name, &head->control, found);
-            else if (entries.type == DT_DIR && stamps_is_numbered(entries.name))
+            else if (entries.type == DT_DIR && volume_is_numbered(entries.name))
                 stamps_read_database(entries.path.text, head, volume);
         } else if (id == volume->record.id) {
             found->lowest = found->lowest != 0 && found->lowest < count ? found->lowest : count;
@@ -325,6 +223,61 @@ static void stamps_read_volume(struct volume_scan *scan, const struct record_hea
         scan->fixed = scan->fixed || (content.text[0] && clone_paths_is_fixed(target.text));
     }
     stamps_read_directory(stamps_directory_path(scan, volume).text, head, scan->runs, volume);
+}
+
+/* A failure of a device, or an older snapshot of it, shows in any of its stamped tablespaces. So one of them is read.
+ */
+static bool stamps_device_was_read(struct read_devices *read, dev_t device, bool is_stamped)
+{
+    for (size_t i = 0; i < read->count; i++)
+        if (read->devices[i] == device)
+            return true;
+    if (is_stamped && read->count < DEVICES_MAX)
+        read->devices[read->count++] = device;
+    return !is_stamped;
+}
+
+/*
+ * Returns whether one system call shows that a tablespace is as recorded: its link leads to the same directory, and
+ * that has the present stamp. One that had no data must have no subdirectory.
+ */
+static bool stamps_glance(const struct volume_scan *scan, struct read_devices *read, struct volume *volume)
+{
+    const struct volume_record *record = &volume->record;
+    const struct path directory = stamps_directory_path(scan, volume);
+    const bool is_stamped = record->data_born != 0;
+    const struct path path = is_stamped ? path_of("%s/..", stamps_path(directory.text, record->id, record->count).text)
+                                        : path_of("%s/.", directory.text);
+    struct statx found;
+
+    if (volume->oid == 0 || statx(AT_FDCWD, path.text, 0, STATX_BTIME | STATX_INO | STATX_NLINK, &found) < 0 ||
+        stamps_birth_of(&found, true) != record->birth || (!is_stamped && found.stx_nlink != VACANT_LINKS) ||
+        !stamps_device_was_read(read, makedev(found.stx_dev_major, found.stx_dev_minor), is_stamped))
+        return false;
+    const uint64_t count = is_stamped ? record->count : 0;
+    volume->found = (struct volume_found){ .lowest = count,
+                                           .highest = count,
+                                           .birth = record->birth,
+                                           .data_born = record->data_born,
+                                           .link_born = record->link_born };
+    return true;
+}
+
+/* Returns whether all were read. */
+static bool stamps_read_volumes(struct volume_scan *scan, const struct record_head *head, bool in_turns)
+{
+    const uint32_t rounds = in_turns ? (scan->count + READ_IN_ROUND - 1) / READ_IN_ROUND : 1;
+    struct read_devices read = { 0 };
+    bool all = true;
+
+    for (uint32_t i = 0; i < scan->count; i++) {
+        struct volume *volume = &scan->volumes[i];
+        volume->glanced = i % rounds != scan->round % rounds && stamps_glance(scan, &read, volume);
+        if (!volume->glanced)
+            stamps_read_volume(scan, head, volume);
+        all = all && !volume->glanced;
+    }
+    return all;
 }
 
 /*
@@ -384,15 +337,18 @@ static void stamps_add_tablespaces(struct volume_scan *scan, const struct record
     for (AUTO(folder) links = folder_of(path_of("%s/pg_tblspc", scan->data_directory).text); folder_next(&links);) {
         char *end;
         struct volume further = { .oid = (uint32_t)strtoul(links.name, &end, 10) };
-        if (!stamps_is_numbered(links.name) || *end != '\0' || stamps_find_volume(scan, further.oid))
+        if (!volume_is_numbered(links.name) || *end != '\0' || volume_record_find(scan, further.oid))
             continue;
         stamps_read_volume(scan, head, &further);
         stamps_judge_volume(scan, &further, (struct volume_context){ 0 });
     }
 }
 
-/* pg_control is read first, so each stamp that follows this scan is younger than the checkpoint in its record. */
-void volume_stamps_scan(struct volume_scan *scan)
+/*
+ * pg_control is read first, so each stamp that follows this scan is younger than the checkpoint in its record.
+ * Returns false if it has found news without reading all volumes.
+ */
+static bool stamps_scan(struct volume_scan *scan, bool in_turns)
 {
     unsigned major = programs_major(scan->data_directory);
     struct record_head head = { 0 };
@@ -404,14 +360,16 @@ void volume_stamps_scan(struct volume_scan *scan)
     scan->global_birth = stamps_read_birth(path_of("%s/global", scan->data_directory).text, true);
     scan->valid = major != 0 && control_read(scan->data_directory, &control, NULL) == 0;
     if (!scan->valid)
-        return;
+        return true;
     (void)text_print(scan->version, sizeof scan->version, "PG_%u_%" PRIu32, major, control.catalog);
     scan->checkpoint = control.checkpoint.at;
     head.control = control;
-    scan->valid = stamps_read_record(scan, &head);
+    scan->valid = volume_record_read(scan, &head);
     scan->record_unreadable = !scan->valid;
     if (!scan->valid)
-        return;
+        return true;
+    if (scan->count > 0)
+        head.written = stamps_read_birth(path_of(VOLUME_RECORD_PATH, scan->data_directory).text, false);
     bool clean = control.state == CONTROL_SHUT_DOWN || control.state == CONTROL_SHUT_DOWN_IN_RECOVERY;
     const struct volume_context context = {
         .same_server = scan->server != 0 && scan->server == head.server,
@@ -419,11 +377,10 @@ void volume_stamps_scan(struct volume_scan *scan)
         .crashed = !scan->runs && !clean,
     };
     if (stamps_wal_is_separate(scan->data_directory))
-        (void)stamps_find_volume(scan, 0);
+        (void)volume_record_find(scan, 0);
     stamps_add_tablespaces(scan, &head);
     scan->outdated = scan->count > 0 && (scan->checkpoint != head.checkpoint || scan->server != head.server);
-    for (uint32_t i = 0; i < scan->count; i++)
-        stamps_read_volume(scan, &head, &scan->volumes[i]);
+    const bool all = stamps_read_volumes(scan, &head, in_turns && !scan->outdated);
     for (uint32_t i = 0; i < scan->count; i++)
         stamps_find_alias(scan, &scan->volumes[i]);
     for (uint32_t i = 0; i < scan->count; i++) {
@@ -433,6 +390,13 @@ void volume_stamps_scan(struct volume_scan *scan)
         scan->tolerated = scan->tolerated || stamps_is_tolerated(volume);
         scan->outdated = scan->outdated || (stamps_is_outdated(volume) && !stamps_is_in_flux(scan, volume));
     }
+    return all || (scan->fault == VOLUME_OK && !scan->outdated);
+}
+
+void volume_stamps_scan(struct volume_scan *scan)
+{
+    if (!stamps_scan(scan, scan->round != 0 && scan->runs && !scan->starts))
+        (void)stamps_scan(scan, false);
 }
 
 size_t volume_stamps_count(const char *data_directory)
@@ -440,7 +404,7 @@ size_t volume_stamps_count(const char *data_directory)
     size_t count = stamps_wal_is_separate(data_directory);
 
     for (AUTO(folder) links = folder_of(path_of("%s/pg_tblspc", data_directory).text); folder_next(&links);)
-        count += stamps_is_numbered(links.name);
+        count += volume_is_numbered(links.name);
     return count;
 }
 
@@ -448,14 +412,10 @@ void volume_scan_release(struct volume_scan *scan)
 {
     free(scan->volumes);
     scan->volumes = NULL;
+    scan->room = 0;
 }
 
 /* --- writing --- */
-
-static struct path stamps_path(const char *directory, uint64_t id, uint64_t count)
-{
-    return path_of("%s/" STAMP "%" PRIx64 "-%" PRIx64, directory, id, count);
-}
 
 static void stamps_remove_others(const char *directory, const char *kept)
 {
@@ -512,6 +472,8 @@ int volume_stamps_advance(struct volume_scan *scan, struct err *err)
     assert(scan->valid && scan->fault == VOLUME_OK);
     for (uint32_t i = 0; i < scan->count; i++) {
         struct volume *volume = &scan->volumes[i];
+        if (volume->glanced)
+            continue;
         /* The record would otherwise vouch for this volume up to the new checkpoint. */
         if (!volume->found.unlinked &&
             stamps_read_birth(stamps_directory_path(scan, volume).text, true) != volume->found.birth)
@@ -521,7 +483,7 @@ int volume_stamps_advance(struct volume_scan *scan, struct err *err)
     }
     if (stamps_read_birth(path_of("%s/global", scan->data_directory).text, true) != scan->global_birth)
         return err_set(err, ERR_REFUSED, "the data directory was replaced");
-    int failed = stamps_write_record(scan, err);
+    int failed = volume_record_write(scan, err);
     return failed || !unstamped ? failed : err_set(err, ERR_SYSTEM, "could not write a stamp in '%s'", unstamped);
 }
 
@@ -550,7 +512,7 @@ bool volume_stamps_read_lost(const char *data_directory, char ret_text[TEXT_SIZE
 
 int volume_stamps_forget(const char *data_directory, struct err *err)
 {
-    const struct path record = path_of(RECORD_PATH, data_directory);
+    const struct path record = path_of(VOLUME_RECORD_PATH, data_directory);
     const struct path lost = path_of(LOST_PATH, data_directory);
 
     int failed = file_exists(record.text) ? file_remove(record.text, err) : 0;

@@ -23,6 +23,7 @@ struct volume {
     char target[PATH_SIZE]; /* of its link, or its own path if it is no link */
     bool shared;            /* another link leads to the same directory, */
     bool is_alias;          /* and the stamp belongs to that link */
+    bool glanced;           /* only its identity was checked, so `found` repeats the record, and its stamp stays */
     struct volume_record record;
     struct volume_found found;
 };
@@ -34,7 +35,8 @@ struct volume_scan {
     int32_t node_id;
     uint64_t server; /* volume_stamps_name_server() of the server that runs or has just ended; 0: none */
     bool runs;
-    bool starts; /* it is not consistent yet, so it may replay WAL for a second time */
+    bool starts;    /* it is not consistent yet, so it may replay WAL for a second time */
+    uint32_t round; /* of the regular checks of a running server, which read tablespaces in turns. 0: all are read */
 
     bool valid;              /* false: pg_control or the record could not be read, so nothing is known */
     enum volume_fault fault; /* the most serious one, */
@@ -47,7 +49,7 @@ struct volume_scan {
     char version[NAME_SIZE]; /* PG_15_202209061 */
     uint64_t checkpoint;
     uint64_t global_birth;
-    uint32_t count;
+    uint32_t count, room;
     struct volume *volumes;
 };
 

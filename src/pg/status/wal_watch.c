@@ -9,7 +9,9 @@
 #include "pg/files/wal_pages.h"
 
 #define LOOK_EVERY_US INT64_C(900000)
-#define LOOK_US_A_SEGMENT 500                        /* a large folder is read less often */
+#define LOOK_US_A_SEGMENT 500 /* a large folder is read less often */
+#define SUM_EVERY_US INT64_C(10000000)
+#define SUM_AGAIN_SHARE 1024                         /* of the room for WAL */
 #define CHECKPOINT_BYTES_DEFAULT (UINT64_C(1) << 30) /* PostgreSQL's, until a server has answered */
 
 static bool wal_watch_parse_slot(const char *line, struct slot_status *ret)
@@ -149,8 +151,19 @@ void wal_watch_answer(struct wal_watch *watch, const struct pg_config *config, c
 
 struct temporary_sum {
     char data_directory[PATH_SIZE];
-    uint64_t usable_bytes; /* the WAL and the free space, to which the job adds the temporary files */
+    uint64_t usable_bytes;  /* the WAL and the free space, to which the job adds the temporary files */
+    uint64_t visible_bytes; /* the same without them, */
+    int64_t begun_us;       /* and when that was */
 };
+
+/* Temporary files show in the free space. While that hardly changes, they are not looked for in each tablespace. */
+static bool wal_watch_sum_is_due(const struct temporary_sum *sum, uint64_t visible_bytes, int64_t now_us)
+{
+    const uint64_t change =
+        visible_bytes > sum->visible_bytes ? visible_bytes - sum->visible_bytes : sum->visible_bytes - visible_bytes;
+
+    return change >= visible_bytes / SUM_AGAIN_SHARE || now_us - sum->begun_us >= SUM_EVERY_US;
+}
 
 static void wal_watch_add_temporary(void *job)
 {
@@ -171,9 +184,12 @@ static uint64_t wal_watch_find_passing(struct wal_watch *watch, const struct pg_
     if (!watch->temporary)
         watch->temporary = background_new(sizeof *watch->temporary, NULL);
     struct temporary_sum *sum = watch->temporary;
-    if (background_await(sum, 0)) {
+    const bool ended = background_await(sum, 0);
+    if (ended)
         watch->usable_bytes = sum->usable_bytes;
-        sum->usable_bytes = visible_bytes;
+    if (ended && wal_watch_sum_is_due(sum, visible_bytes, watch->looked_at_us)) {
+        sum->usable_bytes = sum->visible_bytes = visible_bytes;
+        sum->begun_us = watch->looked_at_us;
         (void)text_copy(sum->data_directory, sizeof sum->data_directory, config->data_directory);
         if (temporary_files_may_exist(config->data_directory))
             background_start(sum, wal_watch_add_temporary);

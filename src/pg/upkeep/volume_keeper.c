@@ -17,10 +17,11 @@
 #define SECOND_US INT64_C(1000000)
 #define READ_EVERY_US INT64_C(50000)
 #define WRITE_EVERY_US (2 * SECOND_US) /* between checkpoints, while WAL is written or replayed */
-#define PATIENCE_US (2 * SECOND_US)    /* a status that needs the result of the check waits so long */
-#define TOLERATED_US SECOND_US         /* a standby goes on so long with a fault that damages nothing */
-#define WRITER_US INT64_C(300000) /* the check of a stopped server waits so long for stamps that are being written */
-#define COMMAND_BYTES_MAX 180     /* leaves room for a sentence in the same problem */
+#define ROUND_US (5 * SECOND_US)
+#define PATIENCE_US (2 * SECOND_US) /* a status that needs the result of the check waits so long */
+#define TOLERATED_US SECOND_US      /* a standby goes on so long with a fault that damages nothing */
+#define WRITER_US INT64_C(300000)   /* the check of a stopped server waits so long for stamps that are being written */
+#define COMMAND_BYTES_MAX 180       /* leaves room for a sentence in the same problem */
 #define AGAIN_US 20000
 #define DROP_TRIES 25
 
@@ -88,7 +89,19 @@ static void volume_job_write(void *argument)
 
 /* --- checks --- */
 
-static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *keeper)
+/* A round lasts until its stamps have advanced, so that none is passed over. Without WAL it ends by the clock. */
+static uint32_t volume_keeper_find_round(struct volume_keeper *keeper)
+{
+    const int64_t now_us = clock_boot_us();
+
+    if (keeper->written_at_us > keeper->round_since_us || now_us - keeper->round_since_us >= ROUND_US) {
+        keeper->round++;
+        keeper->round_since_us = now_us;
+    }
+    return keeper->round;
+}
+
+static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *keeper, bool needed)
 {
     struct volume_job *job = background_new(sizeof *job, volume_job_release);
     pid_t postmaster = probe->postmaster.pid;
@@ -106,6 +119,7 @@ static void volume_keeper_begin_read(struct probe *probe, struct volume_keeper *
     job->scan.server = postmaster != 0 || keeper->postmaster != 0 ? keeper->server : 0;
     job->scan.runs = postmaster != 0;
     job->scan.starts = probe->status.state == PG_STARTING;
+    job->scan.round = needed || keeper->fault[0] ? 0 : volume_keeper_find_round(keeper);
     job->beside_writer = keeper->writer != NULL;
     keeper->postmaster = postmaster;
     keeper->reader = job;
@@ -220,7 +234,7 @@ static void volume_keeper_read(struct probe *probe, struct volume_keeper *keeper
         keeper->way = WAY_OF_VOLUME_NONE;
         keeper->postmaster = 0;
     } else if (answers && (needed || clock_boot_us() - keeper->read_at_us >= READ_EVERY_US)) {
-        volume_keeper_begin_read(probe, keeper);
+        volume_keeper_begin_read(probe, keeper, needed);
         answers = volume_keeper_end_read(probe, keeper, within_us);
     }
     if (needed && !answers)

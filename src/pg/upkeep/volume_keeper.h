@@ -17,6 +17,8 @@ struct volume_keeper {
     uint64_t server;                    /* and its volume_stamps_name_server(); 0: no server ran */
     int64_t read_at_us;
     int64_t written_at_us;
+    uint32_t round; /* see volume_scan */
+    int64_t round_since_us;
     struct lsn written_for; /* the replay position when the stamps last advanced */
     bool write_failed;
     bool fixed;            /* see volume_scan */

@@ -60,6 +60,25 @@ class VolumesCluster(Cluster):
                 "SELECT count(*) FROM kept WHERE number > 0", database="app") == str(self.rows), PATIENCE_S, 0.1)
 
 
+def share_path_of_volumes(cluster: Cluster) -> str:
+    """Returns one path at which each data node sees its own volumes, as real hosts do. Call it before any program starts."""
+    path = cluster.client.mkdir("volumes")
+    for node in cluster.data_nodes:
+        node.host.with_names = ["unshare", "--mount", "--propagation=private", "sh", "-c",
+                                f'mount --bind "$0" {path} && exec "$@"', node.host.mkdir("volumes")]
+    return path
+
+
+def add_tablespaces(cluster: Cluster, path: str, count: int) -> None:
+    """Creates so many tablespaces below that path, each with a table."""
+    with Session(cluster.primary(), timeout_s=PATIENCE_S) as session:
+        for number in range(count):
+            for node in cluster.data_nodes:
+                node.host.mkdir(f"volumes/s{number}", 0o700)
+            session.sql(f"CREATE TABLESPACE s{number} LOCATION '{path}/s{number}'")
+            session.sql(f"CREATE TABLE t{number} TABLESPACE s{number} AS SELECT 1")
+
+
 def identity(node):
     with open(os.path.join(node.data, "raftmgr.id"), encoding="ascii") as file:
         return re.search(r"^directory (\w+)", file.read(), re.M).group(1)

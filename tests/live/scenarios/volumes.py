@@ -7,12 +7,14 @@ import signal
 
 from checks import hold
 from helpers.logs import log_lines
-from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, copy_of, follow, identity, stamps, unmount, volume,
-                             wait_start_refused, waits_for_data)
-from shell import run, wait_for, write_file
+from helpers.volumes import (OWN_CLUSTER, PATIENCE_S, VolumesCluster, add_tablespaces, copy_of, follow, identity,
+                             share_path_of_volumes, stamps, unmount, volume, wait_start_refused, waits_for_data)
+from shell import run, stays, wait_for, write_file
 from trial import scenario, variant
 
 RAN_WITHOUT = "has run without a volume"
+MANY = 60
+BEFORE_TURN_S = 8   # one of so many has its turn every 30 s
 
 
 def mount(node, name="space"):
@@ -107,6 +109,35 @@ def volume_vanishes(stage, _note, exchanged=False):
     first.rmctl(*advice, timeout_s=2 * PATIENCE_S)
     cluster.wait_settled()
     cluster.check_rows()
+
+
+@scenario(root=True, **OWN_CLUSTER)
+def many_tablespaces(stage, note):
+    """few of many stamps advance between checkpoints, yet a fault of any tablespace is noticed before its turn"""
+    cluster = stage.new_cluster()
+    path = share_path_of_volumes(cluster)
+    cluster.found()
+    primary, standby = cluster.data_nodes
+    add_tablespaces(cluster, path, MANY)
+    wait_for("all stamps", lambda: all(len(stamps(node, "")) == MANY for node in cluster.data_nodes), PATIENCE_S, 0.2)
+    before = set(stamps(primary, ""))
+    primary.sql("CHECKPOINT")
+    wait_for("all stamps to advance", lambda: not before & set(stamps(primary, "")), BEFORE_TURN_S, 0.2)
+    before = set(stamps(primary, ""))
+    stays("silence about tablespaces", lambda: "tablespace" not in primary.status_text(), BEFORE_TURN_S, 1)
+    advanced = len(before - set(stamps(primary, "")))
+    hold(f"some stamps advance, but few ({advanced})", 0 < advanced < MANY / 2)
+    for name in ("s17", "s43"):
+        directory = os.path.dirname(stamps(primary, name)[0])
+        os.chmod(directory, 0o500)
+        wait_for("the fault", lambda: "a tablespace takes no writes" in primary.status_text(), BEFORE_TURN_S, 0.2)
+        stays("the fault", lambda: "a tablespace takes no writes" in primary.status_text(), BEFORE_TURN_S / 2, 0.5)
+        os.chmod(directory, 0o700)
+        wait_for("its end", lambda: "takes no writes" not in primary.status_text(), BEFORE_TURN_S, 0.2)
+    unmount(standby, "s29", substitute=volume(standby, "s29"))
+    wait_for("the stop", lambda: not standby.postmaster(), BEFORE_TURN_S)
+    wait_start_refused(standby, RAN_WITHOUT)
+    note(f"{advanced} of {MANY} stamps advanced in {BEFORE_TURN_S} s")
 
 
 @scenario(**OWN_CLUSTER)
