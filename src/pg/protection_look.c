@@ -227,11 +227,20 @@ static void protection_reload(struct pg *pg)
     pg->protection.owes_reload = !probe_signal_postmaster(probe, SIGHUP);
 }
 
+static uint32_t protection_digest(const struct protection_clients *clients)
+{
+    uint32_t digest = 0;
+
+    for (uint32_t i = 0; i < clients->count; i++)
+        digest = crc_add(digest, (const uint8_t *)clients->conninfos[i], strlen(clients->conninfos[i]) + 1);
+    return digest;
+}
+
 const struct protection_look *pg_look_at_protection(struct pg *pg, enum protection recorded,
                                                     const struct protection_clients *clients)
 {
     struct protection_look *look = &pg->protection;
-    const uint32_t digest = crc_of((const uint8_t *)clients->conninfos, clients->count * sizeof *clients->conninfos);
+    const uint32_t digest = protection_digest(clients);
     const int64_t idle_us = clock_boot_us() - look->begun_at_us;
 
     if (look->is_awaited && background_await(look->job, 0))

@@ -29,8 +29,20 @@
 #define US "* 1000000)::bigint"
 #define SLOT_PATTERN "^repmgr_slot_[0-9]+(_[0-9]+)?$"
 
+/*
+ * Most of the statement's time is the start of its plan, and a scan of one of these functions is slow to start. So each
+ * is scanned once, at its first use. The outer SELECT keeps EXECUTE from copying the expressions of all columns.
+ */
+#define STATUS_BEGIN                                                                                                   \
+    "WITH activity AS MATERIALIZED (SELECT pid, usesysid, application_name, backend_type, backend_start, state_change" \
+    ", backend_xmin, client_addr, wait_event_type, wait_event"                                                         \
+    ", backend_type = 'walsender' AND query LIKE 'COPY %' AS copies"                                                   \
+    " FROM pg_stat_get_activity(NULL))"                                                                                \
+    ", senders AS MATERIALIZED (SELECT * FROM pg_stat_get_wal_senders())"                                              \
+    ", slots AS MATERIALIZED (SELECT * FROM pg_get_replication_slots()) SELECT * FROM ("
+#define STATUS_END " FROM pg_is_in_recovery() AS r) AS status"
 #define STATUS_SQL                                                                                                     \
-    "SELECT CASE WHEN r THEN (SELECT concat_ws(' ', pid, wait_event) FROM pg_stat_get_activity(NULL)"                  \
+    "SELECT CASE WHEN r THEN (SELECT concat_ws(' ', pid, wait_event) FROM activity"                                    \
     " WHERE backend_type = 'startup') END"                                                                             \
     ", r, (extract(epoch FROM pg_postmaster_start_time()) " US                                                         \
     ", CASE WHEN r THEN pg_last_wal_receive_lsn() ELSE pg_current_wal_flush_lsn() END - '0/0'"                         \
@@ -56,8 +68,8 @@
     ", coalesce((wait_event_type = 'IO')::int, 0), slot_type), E'\\n'"                                                 \
     " ORDER BY coalesce(sync_priority, 0) = 0, coalesce(slot_name, '') !~ '" SLOT_PATTERN "'"                          \
     ", slot_type IS NOT DISTINCT FROM 'logical', application_name, pid)"                                               \
-    " FROM pg_stat_get_activity(NULL) JOIN pg_stat_get_wal_senders() w USING (pid)"                                    \
-    " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE w.state IS NOT NULL AND usesysid IS NOT NULL)"
+    " FROM activity JOIN senders w USING (pid)"                                                                        \
+    " LEFT JOIN slots ON active_pid = pid WHERE w.state IS NOT NULL AND usesysid IS NOT NULL)"
 /* A value for raftmgrd's role or database says nothing about clients. */
 #define STATUS_READ_ONLY                                                                                               \
     "CASE WHEN NOT r AND current_setting('default_transaction_read_only')::boolean THEN (SELECT source NOT IN"         \
@@ -71,9 +83,9 @@
 /* "slots walsenders" of struct standby_room. Copies and trial connections end by themselves, so they do not count. */
 #define STATUS_ROOM                                                                                                    \
     "CASE WHEN r THEN concat(current_setting('max_replication_slots')::int - (SELECT count(*)"                         \
-    " FROM pg_get_replication_slots() WHERE NOT temporary AND slot_name !~ '" SLOT_PATTERN "'), ' '"                   \
-    ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM pg_stat_get_wal_senders()"                      \
-    " LEFT JOIN pg_get_replication_slots() ON active_pid = pid WHERE state = 'streaming'"                              \
+    " FROM slots WHERE NOT temporary AND slot_name !~ '" SLOT_PATTERN "'), ' '"                                        \
+    ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM senders"                                        \
+    " LEFT JOIN slots ON active_pid = pid WHERE state = 'streaming'"                                                   \
     " AND temporary IS NOT TRUE AND coalesce(slot_name, '') !~ '" SLOT_PATTERN "')) END"
 /* Five columns. The first is NULL if the fence module is not in force. */
 #define STATUS_MODULE                                                                                                  \
@@ -86,20 +98,20 @@
     "(SELECT string_agg(concat_ws(E'\\t', pid, param1, greatest(param2, 0), param3"                                    \
     ", greatest((extract(epoch FROM clock_timestamp() - backend_start) " US ", 0), coalesce(host(client_addr), '')"    \
     ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
-    " JOIN pg_stat_get_activity(NULL) USING (pid) WHERE param1 IS NOT NULL)"
+    " JOIN activity USING (pid) WHERE param1 IS NOT NULL)"
 #define BACKUP_PHASE_CHECKPOINT 1
 /* Three columns: only reserved connections are left, a client has just been active, a commit waits for a standby. */
 #define STATUS_CLIENTS                                                                                                 \
     "CASE WHEN NOT r THEN (SELECT count(*) >= current_setting('max_connections')::int"                                 \
     " - current_setting('superuser_reserved_connections')::int"                                                        \
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
-    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend') END"                                      \
-    ", NOT r AND " CLIENT_ACTIVE_SQL(                                                                                  \
-        "1 s") ", NOT r AND EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE wait_event = 'SyncRep')"
+    " FROM activity WHERE backend_type = 'client backend') END"                                                        \
+    ", NOT r AND " CLIENT_ACTIVE_SQL("activity",                                                                       \
+                                     "1 s") ", NOT r AND EXISTS (SELECT FROM activity WHERE wait_event = 'SyncRep')"
 #define STATUS_LOADED "(extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint, current_setting('ssl')::boolean"
 #define STATUS_SUMMARIZER                                                                                              \
     "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
-    " FROM pg_stat_get_activity(NULL) WHERE backend_type = 'walsummarizer' LIMIT 1) END"
+    " FROM activity WHERE backend_type = 'walsummarizer' LIMIT 1) END"
 #define STATUS_XID "pg_snapshot_xmax(pg_current_snapshot())"
 /* hba_file and the parameters may be on raftmgrd's command line. Then they differ from the files, which is no reason
  * for a restart (hba.h, parameters.h). */
@@ -162,10 +174,10 @@ void status_query_write(const struct daemon_name *name, enum status_form form, c
     }
     length +=
         snprintf(ret_sql + length, room, "%s%s%s%s%s%s%s", full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
-                 STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
+                 STATUS_BEGIN STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
                  ", " STATUS_MODULE ", " STATUS_XID ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED
                  ", " STATUS_SUMMARIZER,
-                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL " FROM pg_is_in_recovery() AS r",
+                 full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL STATUS_END,
                  full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
 }

@@ -22,8 +22,8 @@
  * SQL: a client backend other than raftmgr's has begun or ended a statement within this interval, or may have.
  * PostgreSQL 18 also lists logins in progress, including raftmgrd's own. They have neither a role nor a name yet.
  */
-#define CLIENT_ACTIVE_SQL(interval)                                                                                    \
-    "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE backend_type = 'client backend'"                             \
+#define CLIENT_ACTIVE_SQL(activity, interval)                                                                          \
+    "EXISTS (SELECT FROM " activity " WHERE backend_type = 'client backend'"                                           \
     " AND usesysid IS NOT NULL"                                                                                        \
     " AND application_name NOT IN ('raftmgr', 'rmctl') AND application_name NOT LIKE 'raftmgrd %'"                     \
     " AND coalesce(state_change > now() - interval '" interval "', true))"

@@ -12,6 +12,7 @@
 #define WORKER_RUNS_SQL                                                                                                \
     "EXISTS (SELECT FROM pg_stat_get_activity(NULL) WHERE datid IS NOT NULL"                                           \
     " AND backend_type NOT IN ('client backend', 'walsender', 'parallel worker'))"
+#define CLIENT_SQL CLIENT_ACTIVE_SQL("pg_stat_get_activity(NULL)", "3 s")
 #define MODULE_XID_SQL "current_setting('" FENCE_CLIENT_XID_SETTING "', true)"
 
 enum { COLUMN_MESSAGE, COLUMN_OWN, COLUMN_OTHER, COLUMN_MODULE, COLUMN_CLIENT, COLUMN_ABORTED, COLUMNS };
@@ -19,12 +20,12 @@ enum { COLUMN_MESSAGE, COLUMN_OWN, COLUMN_OTHER, COLUMN_MODULE, COLUMN_CLIENT, C
 void test_commits_ask(struct test_commits *commits, int64_t now_us, char ret_sql[TEST_COMMIT_SQL_SIZE])
 {
     char own[TEST_COMMITS_KEPT * 21] = "";
-    const char *client = CLIENT_ACTIVE_SQL("3 s") " OR NOT " WORKER_RUNS_SQL;
+    const char *client = CLIENT_SQL " OR NOT " WORKER_RUNS_SQL;
 
     if (commits->has_module)
         client = "false";
     else if (commits->no_logins)
-        client = CLIENT_ACTIVE_SQL("3 s");
+        client = CLIENT_SQL;
     /* The statement before has got no answer, so its ID is not known. */
     if (commits->asked_at_us != 0)
         commits->count = 0;

@@ -7,7 +7,8 @@
 #include "pg/files/wal_records.h"
 
 /*
- * A column of the status query: a line of settings, and one for each slot. raftmgrd's own use of a slot does not count.
+ * A column of the status query, which defines `activity` and `slots`: a line of settings, and one for each slot.
+ * raftmgrd's own use of a slot does not count.
  * Before PostgreSQL 17 there are no columns `failover` and `synced`, and these names find the outer row. The extension
  * pg_failover_slots copies the slots that its list of names matches. raftmgr empties that list to pause it.
  * A subscription copies a table's rows in one transaction, in a session that it names after the table's slot.
@@ -16,7 +17,7 @@
  */
 #define WAL_WATCH_FILTER "current_setting('pg_failover_slots.synchronize_slot_names')"
 #define WAL_WATCH_IDLE_TABLE "NOT active AND slot_name LIKE 'pg%sync%'"
-#define WAL_WATCH_SNAPSHOTS " FROM pg_stat_get_activity(NULL) WHERE backend_xmin IS NOT NULL"
+#define WAL_WATCH_SNAPSHOTS " FROM activity WHERE backend_xmin IS NOT NULL"
 #define WAL_WATCH_SQL                                                                                                  \
     "concat_ws(' ', current_setting('archive_mode'), pg_size_bytes(current_setting('max_wal_size'))"                   \
     ", pg_size_bytes(current_setting('max_slot_wal_keep_size')), current_setting('max_replication_slots')"             \
@@ -27,19 +28,19 @@
     "  , CASE WHEN failover THEN 'f' END"                                                                              \
     "  , CASE WHEN synced THEN 's' END"                                                                                \
     "  , CASE WHEN " WAL_WATCH_IDLE_TABLE " AND (slot_name::text IN (SELECT application_name" WAL_WATCH_SNAPSHOTS ")"  \
-    "   OR (SELECT count(*)" WAL_WATCH_SNAPSHOTS " AND backend_type = 'walsender' AND query LIKE 'COPY %')"            \
-    "   = (SELECT count(*) FROM pg_get_replication_slots() WHERE " WAL_WATCH_IDLE_TABLE ")) THEN 't' END"              \
+    "   OR (SELECT count(*)" WAL_WATCH_SNAPSHOTS " AND backend_type = 'walsender' AND copies)"                         \
+    "   = (SELECT count(*) FROM slots WHERE " WAL_WATCH_IDLE_TABLE ")) THEN 't' END"                                   \
     "  , CASE WHEN current_setting('pg_failover_slots.version', true) IS NULL OR failover IS NOT NULL THEN ''"         \
     "   WHEN " WAL_WATCH_FILTER " ~ ('^$|plugin:' || plugin) OR slot_name LIKE ANY (string_to_array("                  \
     "    regexp_replace(" WAL_WATCH_FILTER ", 'name(_like)?:|[ \"]', '', 'g'), ',')) THEN 'e' END) END"                \
-    " , CASE WHEN active AND (plugin IS NOT NULL OR EXISTS (SELECT FROM pg_stat_get_activity(active_pid) AS a"         \
-    "  WHERE a.backend_type = 'walsender' AND a.application_name <> 'raftmgr')) THEN 'a' END"                          \
+    " , CASE WHEN active AND (plugin IS NOT NULL OR EXISTS (SELECT FROM activity AS a"                                 \
+    "  WHERE a.pid = active_pid AND a.backend_type = 'walsender' AND a.application_name <> 'raftmgr')) THEN 'a' END"   \
     " , CASE WHEN wal_status = 'lost' THEN 'i' END"                                                                    \
     " , CASE WHEN xmin IS NOT NULL THEN 'x' WHEN catalog_xmin IS NOT NULL THEN 'c' END)"                               \
     ", coalesce(confirmed_flush_lsn - '0/0', 0)), ''"                                                                  \
     " ORDER BY CASE WHEN plugin IS NOT NULL THEN 2 WHEN slot_name !~ '^(repmgr_slot|raftmgr)_' THEN 1 ELSE 0 END"      \
     ", slot_name)"                                                                                                     \
-    " FROM pg_get_replication_slots() WHERE NOT temporary)"                                                            \
+    " FROM slots WHERE NOT temporary)"                                                                                 \
     " FROM (VALUES (NULL::bool, NULL::bool)) AS older (failover, synced)), '')"
 
 struct wal_watch {
