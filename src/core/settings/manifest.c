@@ -385,7 +385,7 @@ uint32_t manifest_compare(const char *before, const char *after, manifest_tell_f
         if (!*before && !*after)
             return count;
         bool same = *before && strncmp(before, after, manifest_line_length(before)) == 0;
-        bool comes = !*before || (manifest_has_line(after, before) && !manifest_has_line(before, after));
+        bool comes = !*before || (!same && manifest_has_line(after, before) && !manifest_has_line(before, after));
         if (!same) {
             tell(context, comes ? '+' : '-', comes ? after : before, strcspn(comes ? after : before, "\n"));
             count++;

@@ -14,15 +14,16 @@
 #define QUERY_FAILED "could not read the table repmgr.events"
 
 /* statement_timeout (QUERY_WAIT_S) ends a query on the server after rmctl has stopped waiting for it. */
-#define SESSION_OPTIONS ("-c search_path= -c statement_timeout=3s " CONNINFO_READ_COMMITTED)
+#define SESSION_OPTIONS ("-c search_path= -c statement_timeout=3s -c jit=off " CONNINFO_READ_COMMITTED)
 
-/* A time such as 'infinity' cannot be printed. */
+/* A time such as 'infinity' cannot be printed. The limit comes first, so that no other row is joined or formatted. */
 #define EVENTS_SQL                                                                                                     \
     "SELECT e.node_id, e.successful, (extract(epoch FROM e.event_timestamp) * 1000000)::bigint,"                       \
     " left(n.node_name, $5), left(e.event, $5), left(e.details, $5)"                                                   \
-    " FROM repmgr.events AS e LEFT JOIN repmgr.nodes AS n USING (node_id)"                                             \
-    " WHERE $2::int IN (0, e.node_id) AND $3::text IN ('', n.node_name) AND $4::text IN ('', e.event)"                 \
-    " AND e.event_timestamp BETWEEN 'epoch' AND '9999-01-01' ORDER BY e.event_timestamp DESC LIMIT $1"
+    " FROM (SELECT * FROM repmgr.events WHERE ($2::int = 0 OR node_id = $2) AND ($4::text = '' OR event = $4)"         \
+    "  AND ($3::text = '' OR node_id = ANY (ARRAY(SELECT node_id FROM repmgr.nodes WHERE node_name = $3)))"            \
+    "  AND event_timestamp BETWEEN 'epoch' AND '9999-01-01' ORDER BY event_timestamp DESC LIMIT $1) AS e"              \
+    " LEFT JOIN repmgr.nodes AS n USING (node_id) ORDER BY e.event_timestamp DESC"
 
 static PGconn *event_table_connect(const char *conninfo, const char *passfile, struct err *err)
 {
