@@ -142,15 +142,15 @@ static enum match rule_match_address(const struct rule *rule, const struct addre
     return is_loopback && !(client->size == sizeof(struct in_addr) && client->bytes[0] == 127) ? MATCH_NO : MATCH_MAYBE;
 }
 
+/* The address comes last, because samenet asks the kernel, and thousands of rules for other users may have it. */
 static enum match rule_match(const struct rule *rule, const struct hba_login *login, const struct address *client)
 {
-    const enum match parts[] = { rule_match_list(rule->databases, login->database),
-                                 rule_match_list(rule->users, login->user), rule_match_address(rule, client) };
-    enum match least = MATCH_YES;
+    const enum match database = rule_match_list(rule->databases, login->database);
+    const enum match user = rule_match_list(rule->users, login->user);
+    const enum match names = database < user ? database : user;
+    const enum match address = names == MATCH_NO ? MATCH_NO : rule_match_address(rule, client);
 
-    for (size_t i = 0; i < ARRAY_LEN(parts); i++)
-        least = parts[i] < least ? parts[i] : least;
-    return least;
+    return names < address ? names : address;
 }
 
 static void verdict_lower(struct hba_verdict *verdict, enum protection level, const char *method)
