@@ -15,6 +15,14 @@
 
 _Static_assert(PROXY_NEWS_BYTES_MAX <= NET_LINK_BYTES_MAX, "news are one message");
 
+/* Without a majority, a new daemon applies no entry. But its primary goes on in a pause, and proxies must find it. */
+static const struct cluster *proxy_keeper_cluster(const struct proxy_keeper *keeper)
+{
+    const struct manager *manager = keeper->control->manager;
+
+    return status_goes_on_paused(manager) ? manager_known_cluster(manager) : manager_snapshot(manager).cluster;
+}
+
 /* -- links -------------------------------------------------------------------------------------------------------- */
 
 static void proxy_keeper_forget(struct net_link *link, const struct err *why, bool answered)
@@ -45,15 +53,16 @@ static void proxy_keeper_take_report(struct net_link *link, const uint8_t *bytes
 
 static int proxy_keeper_admit(const struct proxy_keeper *keeper, const struct net_hello *hello, struct err *why)
 {
-    const struct manager_snapshot now = manager_snapshot(keeper->control->manager);
-    const struct member *self = cluster_member(now.cluster, keeper->control->settings->node_id);
+    const struct cluster *cluster = proxy_keeper_cluster(keeper);
+    const struct member *self = cluster_member(cluster, keeper->control->settings->node_id);
     uint32_t from_host = 0;
 
     if (hello->cluster_id != 0 && *keeper->cluster_id != 0 && hello->cluster_id != *keeper->cluster_id)
         return err_set(why, ERR_STALE, "this node belongs to another cluster");
     if (hello->cluster_id == 0 && !keeper->control->settings->proxy_introduction)
         return err_set(why, ERR_REFUSED, "a proxy needs an invitation, because proxy_introduction is off");
-    if (!self || now.node->removed || self->keys.untrusted || now.cluster->cluster_id != *keeper->cluster_id)
+    if (!self || manager_snapshot(keeper->control->manager).node->removed || self->keys.untrusted ||
+        cluster->cluster_id != *keeper->cluster_id)
         return err_set(why, ERR_REFUSED, "this node is no trusted member, or has not read its log yet");
     for (uint32_t i = 0; i < PROXIES_MAX; i++)
         from_host += keeper->links[i].conn && strcmp(keeper->guests[i].host, hello->host) == 0;
@@ -101,20 +110,30 @@ bool proxy_keeper_has_pooler(const struct proxy_keeper *keeper)
     return false;
 }
 
+static void proxy_keeper_dismiss(struct proxy_keeper *keeper)
+{
+    for (uint32_t i = 0; i < PROXIES_MAX; i++) {
+        net_link_close(&keeper->links[i]);
+        keeper->guests[i] = (struct proxy_guest){ 0 };
+    }
+    keeper->count = 0;
+}
+
 void proxy_keeper_close(struct proxy_keeper *keeper)
 {
     if (keeper->net)
         net_welcome_proxies(keeper->net, NULL, NULL);
-    for (uint32_t i = 0; i < PROXIES_MAX; i++)
-        net_link_close(&keeper->links[i]);
-    keeper->count = 0;
+    proxy_keeper_dismiss(keeper);
 }
 
 /* -- news --------------------------------------------------------------------------------------------------------- */
 
 void proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_map)
 {
-    proxy_view_map(manager_snapshot(keeper->control->manager).cluster, ret_map);
+    proxy_view_map(proxy_keeper_cluster(keeper), ret_map);
+    /* The newest entries may never be agreed, so each applied state of this token must prevail. */
+    if (status_goes_on_paused(keeper->control->manager))
+        ret_map->version = 0;
     ret_map->authority_count = net_list_authorities(keeper->net, ret_map->authorities, PROXY_AUTHORITIES_MAX);
 }
 
@@ -226,6 +245,8 @@ int64_t proxy_keeper_turn(struct proxy_keeper *keeper, uint64_t hold, uint32_t h
     }
     claim->hold = hold;
     claim->hold_ms = hold ? hold_ms : 0;
+    if (keeper->count > 0 && proxy_keeper_cluster(keeper)->cluster_id == 0) /* the paused primary has stopped */
+        proxy_keeper_dismiss(keeper);
     if (keeper->count > 0)
         proxy_keeper_update(keeper, now_us);
     const bool readers_leave = proxy_keeper_spare_readers(keeper, now_us);

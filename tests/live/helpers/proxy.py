@@ -118,7 +118,7 @@ class Proxy:
         self.conf = self.host.path(f"{self.name}.conf")
         self.settings = {"name": self.name, "state_directory": self.state}
         self.processes = []
-        self.configure(**{"cluster": invitation(followed), **settings})
+        self.configure(**settings, **{} if "cluster" in settings else {"cluster": invitation(followed)})
         self.process = self.start()
 
     def __enter__(self):

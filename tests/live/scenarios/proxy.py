@@ -9,7 +9,7 @@ import time
 
 from checks import expect, failed, hold, wait_says
 from helpers.poolers import PROGRAM as PGBOUNCER
-from helpers.proxy import POOLED_PORT, READ_PORT, READY_S, Proxy, Requests, Through, later
+from helpers.proxy import POOLED_PORT, READ_PORT, READY_S, Proxy, Requests, Through, invitation, later
 from helpers.routes import HTTP_PORT, get
 from injectors import filter_between, lose_host
 from shell import Failure, now_us, read_file, stays, wait_for, write_file
@@ -121,6 +121,32 @@ def proxy_keeps_sessions(trial):
         hold("the proxy remembers the primary", proxy.server() == primary.host.address)
         trial.heal()
         cluster.wait_primary().rmctl("unpause")
+
+
+@scenario(root=True, fresh=True)
+def proxy_finds_paused_primary(trial):
+    """A new proxy finds a primary whose daemon has restarted without a majority, but only while it serves in a pause."""
+    cluster, primary = trial.cluster, trial.primary
+    word = invitation(cluster)
+    primary.rmctl("pause")
+    wait_for("the pause on each node", lambda: all(node.status()["paused"] for node in cluster.nodes), READY_S)
+    trial.fault(now_us())
+    for node in cluster.nodes:
+        node.stop_daemon()
+    primary.start_daemon()
+    with Proxy(cluster, cluster=word).wait_ready() as proxy, proxy.session() as kept:
+        trial.heal()
+        proxy.wait_reads_at(*trial.standbys)
+        hold("its session outlasts the return of the majority", kept.server() == primary.host.address)
+        for node in cluster.nodes:
+            node.stop_daemon()
+        primary.start_daemon()
+        proxy.wait_status("the primary is")
+        primary.pg_ctl("-m", "fast", "stop")
+        proxy.wait_status("has not read its log yet")
+        hold("no news are damaged", not proxy.logged("damaged"))
+    trial.heal()
+    wait_for("the end of the pause", lambda: primary.rmctl("unpause"), READY_S, 0.5)
 
 
 @scenario(root=True)
