@@ -67,8 +67,8 @@ struct control {
     const char *(*take_back)(void *ctx, uint64_t confirmed, uint64_t *ret_version);
     /* Whether the server is to be stopped after this daemon: departure_expect_stop(). */
     void (*expect_stop)(void *ctx, bool expected, int64_t now_us);
-    /* What a proxy needs to know of the cluster. */
-    void (*proxy_map)(void *ctx, struct proxy_map *ret_map);
+    /* What a proxy needs to know of the cluster. False: it has no room for all certificate authorities. */
+    bool (*proxy_map)(void *ctx, struct proxy_map *ret_map);
     /* Writes the repmgr schema again, soon. */
     void (*write_schema)(void *ctx);
     /* Whether the schema in the database is current. If not, *ret_problem is the error of the last attempt, or "". */

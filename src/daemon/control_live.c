@@ -16,11 +16,11 @@ static void control_wake(void *ctx)
     daemon_wake(ctx);
 }
 
-static void control_proxy_map(void *ctx, struct proxy_map *ret_map)
+static bool control_proxy_map(void *ctx, struct proxy_map *ret_map)
 {
     const struct daemon *daemon = ctx;
 
-    proxy_keeper_map(&daemon->proxy_keeper, ret_map);
+    return proxy_keeper_map(&daemon->proxy_keeper, ret_map);
 }
 
 static void control_facts(void *ctx, int64_t now_us, struct status_facts *ret_facts)

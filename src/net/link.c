@@ -50,9 +50,28 @@ void net_welcome_proxies(struct net *net, net_welcome_fn *welcome, void *ctx)
     net->welcome_ctx = ctx;
 }
 
-uint32_t net_list_authorities(const struct net *net, struct key *ret_digests, uint32_t max)
+bool net_list_authorities(const struct net *net, struct key *ret_digests, uint32_t max, uint32_t *ret_count)
 {
-    return net->tls.by_secret ? 0 : tls_proxy_list_authorities(net->tls.acceptor, ret_digests, max);
+    struct authority_list list = { .digests = ret_digests, .max = max };
+
+    *ret_count = 0;
+    if (net->tls.by_secret)
+        return true;
+    tls_proxy_add_own_authority(net->tls.acceptor, &list);
+    const uint32_t own = list.count;
+    tls_proxy_add_all_authorities(net->tls.acceptor, &list);
+    const bool whole = !list.overflows;
+    /* Only then, because an invitation should not change with the connections. */
+    if (!whole) {
+        list.count = own;
+        list.overflows = false;
+        for (const struct conn *conn = net->conns; conn; conn = conn->next)
+            if (conn->phase == CONN_UP && conn->kind == NET_PEER)
+                tls_proxy_add_peer_authority(conn->ssl, &list);
+        tls_proxy_add_all_authorities(net->tls.acceptor, &list);
+    }
+    *ret_count = list.count;
+    return whole;
 }
 
 void net_link_dial(struct net *net, struct net_link *link, const char *address)

@@ -27,8 +27,11 @@ typedef struct net_link *net_welcome_fn(void *ctx, const struct net_hello *hello
 
 /* From now on, this member accepts proxies. */
 void net_welcome_proxies(struct net *net, net_welcome_fn *welcome, void *ctx);
-/* The digests by which a proxy knows the authorities of this member's certificates. Returns their number. */
-uint32_t net_list_authorities(const struct net *net, struct key *ret_digests, uint32_t max);
+/*
+ * The digests by which a proxy knows the authorities that this member trusts. Returns false if there are more than max.
+ * Those of its own certificate and of the members that it is connected to then come first.
+ */
+bool net_list_authorities(const struct net *net, struct key *ret_digests, uint32_t max, uint32_t *ret_count);
 
 void net_link_dial(struct net *net, struct net_link *link, const char *address);
 /* Does nothing unless the link is up. A link whose other side does not read is ended. */

@@ -54,19 +54,44 @@ static bool tls_proxy_verify(X509_STORE *store, X509 *certificate, STACK_OF(X509
     return valid;
 }
 
-uint32_t tls_proxy_list_authorities(SSL_CTX *acceptor, struct key *ret_digests, uint32_t max)
+static void tls_proxy_add(struct authority_list *list, const struct key *digest)
 {
-    X509_STORE *store = SSL_CTX_get_cert_store(acceptor);
-    STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(store);
+    for (uint32_t i = 0; i < list->count; i++)
+        if (key_is(&list->digests[i], digest))
+            return;
+    if (list->count < list->max)
+        list->digests[list->count++] = *digest;
+    else
+        list->overflows = true;
+}
+
+void tls_proxy_add_own_authority(SSL_CTX *acceptor, struct authority_list *list)
+{
     STACK_OF(X509) *between = NULL;
+    struct key digest;
 
     (void)SSL_CTX_get0_chain_certs(acceptor, &between);
-    uint32_t count = tls_proxy_verify(store, SSL_CTX_get0_certificate(acceptor), between, &ret_digests[0]);
-    for (int i = 0; i < sk_X509_OBJECT_num(objects) && count < max; i++)
-        if (tls_proxy_digest(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i)), &ret_digests[count]) &&
-            (count == 0 || !key_is(&ret_digests[count], &ret_digests[0])))
-            count++;
-    return count;
+    if (tls_proxy_verify(SSL_CTX_get_cert_store(acceptor), SSL_CTX_get0_certificate(acceptor), between, &digest))
+        tls_proxy_add(list, &digest);
+}
+
+void tls_proxy_add_peer_authority(const SSL *ssl, struct authority_list *list)
+{
+    STACK_OF(X509) *chain = SSL_get0_verified_chain(ssl);
+    struct key digest;
+
+    if (tls_proxy_digest(sk_X509_value(chain, sk_X509_num(chain) - 1), &digest))
+        tls_proxy_add(list, &digest);
+}
+
+void tls_proxy_add_all_authorities(SSL_CTX *acceptor, struct authority_list *list)
+{
+    STACK_OF(X509_OBJECT) *objects = X509_STORE_get0_objects(SSL_CTX_get_cert_store(acceptor));
+    struct key digest;
+
+    for (int i = 0; i < sk_X509_OBJECT_num(objects) && !list->overflows; i++)
+        if (tls_proxy_digest(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(objects, i)), &digest))
+            tls_proxy_add(list, &digest);
 }
 
 /* The owner of the network judges after the handshake. */

@@ -14,8 +14,18 @@
 void tls_proxy_prepare_acceptor(SSL_CTX *acceptor);
 /* The caller was not asked for a certificate, so it may only be a proxy. */
 bool tls_is_anonymous(const SSL *ssl);
-/* The digests of the authorities of this context, first the one that has signed its own certificate. */
-uint32_t tls_proxy_list_authorities(SSL_CTX *acceptor, struct key *ret_digests, uint32_t max);
+
+/* Digests of the keys of authorities, each one once. */
+struct authority_list {
+    struct key *digests;
+    uint32_t count, max;
+    bool overflows; /* a further one has found no room */
+};
+
+/* Add the authority that has signed this member's certificate, that of another member's, and all that it trusts. */
+void tls_proxy_add_own_authority(SSL_CTX *acceptor, struct authority_list *list);
+void tls_proxy_add_peer_authority(const SSL *ssl, struct authority_list *list);
+void tls_proxy_add_all_authorities(SSL_CTX *acceptor, struct authority_list *list);
 
 void tls_proxy_prepare_dialler(SSL_CTX *dialler);
 /* A new session accepts a key or a certificate. False: out of memory. */

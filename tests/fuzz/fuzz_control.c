@@ -171,10 +171,11 @@ static bool schema_written(void *ctx, const char **ret_problem)
     return true;
 }
 
-static void proxy_map(void *ctx, struct proxy_map *ret_map)
+static bool proxy_map(void *ctx, struct proxy_map *ret_map)
 {
     (void)ctx;
     proxy_view_map(manager_snapshot(world.facts.manager).cluster, ret_map);
+    return true;
 }
 
 static const char *schema_origin(void *ctx)

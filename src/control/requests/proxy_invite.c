@@ -12,7 +12,12 @@ static void proxy_invite_step(struct request *request)
 
     if (!request_knows_cluster(request))
         return;
-    control->proxy_map(control->ctx, &map);
+    if (!control->proxy_map(control->ctx, &map))
+        request_tell(request, "WARNING",
+                     "tls_ca_file has more than the %d certificate authorities that a proxy can know. Those that the "
+                     "members use come first, so a proxy that is stopped while they change to another one may need a "
+                     "new invitation. To avoid that, remove the unused authorities from the file",
+                     PROXY_AUTHORITIES_MAX);
     proxy_invitation_write(&map, &scratch, word);
     request_answer(request, json_pack("{s:s}", "invitation", word));
 }

@@ -128,13 +128,13 @@ void proxy_keeper_close(struct proxy_keeper *keeper)
 
 /* -- news --------------------------------------------------------------------------------------------------------- */
 
-void proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_map)
+bool proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_map)
 {
     proxy_view_map(proxy_keeper_cluster(keeper), ret_map);
     /* The newest entries may never be agreed, so each applied state of this token must prevail. */
     if (status_goes_on_paused(keeper->control->manager))
         ret_map->version = 0;
-    ret_map->authority_count = net_list_authorities(keeper->net, ret_map->authorities, PROXY_AUTHORITIES_MAX);
+    return net_list_authorities(keeper->net, ret_map->authorities, PROXY_AUTHORITIES_MAX, &ret_map->authority_count);
 }
 
 static bool proxy_keeper_stops(const struct node_view *node, int64_t now_us)
@@ -180,7 +180,7 @@ static void proxy_keeper_update(struct proxy_keeper *keeper, int64_t now_us)
     keeper->checked_for = state;
     keeper->checked_at_us = now_us;
     news->claim.reads = proxy_keeper_judge_reads(keeper, now_us);
-    proxy_keeper_map(keeper, &news->map);
+    (void)proxy_keeper_map(keeper, &news->map);
 }
 
 static void proxy_keeper_tell(struct proxy_keeper *keeper, int64_t now_us)

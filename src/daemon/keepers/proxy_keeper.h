@@ -38,8 +38,8 @@ void proxy_keeper_open(struct proxy_keeper *keeper, const struct control *contro
  */
 int64_t proxy_keeper_turn(struct proxy_keeper *keeper, uint64_t hold, uint32_t hold_ms, int64_t now_us);
 bool proxy_keeper_has_pooler(const struct proxy_keeper *keeper);
-/* The map that proxies are told. */
-void proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_map);
+/* The map that proxies are told. Returns false if it has no room for all certificate authorities. */
+bool proxy_keeper_map(const struct proxy_keeper *keeper, struct proxy_map *ret_map);
 void proxy_keeper_close(struct proxy_keeper *keeper);
 
 #endif

@@ -115,12 +115,12 @@ def wait_level(node, other):
     wait_for(f"{node.name} to apply the log", lambda: node.status()["raft"]["applied_index"] >= wanted, TOLD_S)
 
 
-def certify(cluster, authority="live"):
-    """A new authority, and a certificate from it for each node."""
+def certify(cluster, authority="live", nodes=None):
+    """A new authority, and a certificate from it for each of these nodes, or for all."""
     directory = cluster.place.directory
     run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2",
          "-subj", f"/CN={authority}", "-keyout", f"{directory}/ca.key", "-out", f"{directory}/ca.pem"])
-    for node in cluster.nodes:
+    for node in cluster.nodes if nodes is None else nodes:
         key, request, certificate = (node.host.path(name) for name in ("tls.key", "tls.csr", "tls.pem"))
         run(["openssl", "req", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-subj",
              f"/CN={node.name}", "-keyout", key, "-out", request])

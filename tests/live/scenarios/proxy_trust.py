@@ -2,12 +2,13 @@
 
 import signal
 
-from checks import hold
+from checks import expect, hold
 from helpers.keys import REGISTER_S, certify, distrust, wait_in_force
 from helpers.proxy import READY_S, Proxy, invitation, later
 from shell import Failure, read_file, run, stays, wait_for, write_file
 from trial import scenario
 
+AUTHORITIES_MAX = 8
 OTHER = {"write_listen": "127.0.0.1:7500", "read_listen": ""}
 
 
@@ -142,6 +143,29 @@ def proxy_certificates(stage, _note):
         first.rmctl("switchover", timeout_s=REGISTER_S)
         hold("writes follow", proxy.server() == second.host.address)
     cluster.wait_settled()
+
+
+@scenario(durability=(), root=True, bare="its members have certificates of their own")
+def proxy_many_authorities(stage, _note):
+    """Of more authorities than fit, a proxy learns those that the members use. Only then does the invitation warn."""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    file, authorities = f"{cluster.place.directory}/ca.pem", []
+    for number, nodes in enumerate([[]] * AUTHORITIES_MAX + [[node] for node in cluster.nodes]):
+        certify(cluster, f"authority-{number:02}", nodes)
+        authorities.append(read_file(file))
+    write_file(file, "".join(authorities))
+    cluster.found()
+    first, second = cluster.data_nodes
+    with Proxy(cluster).wait_ready() as proxy:
+        proxy.wait_reads_at(second)
+        expect(" ".join(first.rmctl("proxy", "invite").stderr.split()), f"more than the {AUTHORITIES_MAX} certificate")
+        first.host.kill()
+        cluster.wait_primary(not_node=first)
+        hold("writes follow", proxy.server() == second.host.address)
+    write_file(file, "".join(authorities[-AUTHORITIES_MAX:]))
+    first.boot()
+    cluster.wait_settled()
+    hold("so many authorities get no warning", not first.rmctl("proxy", "invite").stderr)
 
 
 @scenario(durability=(), root=True, bare="its hosts go back to snapshots")
