@@ -279,13 +279,19 @@ bool calls_hear_any(const struct calls *calls)
 void calls_explain(const struct calls *calls, char *ret_text, size_t size)
 {
     bool foreign = false;
+    bool answered = false;
 
-    for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++)
+    for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
         foreign = foreign || (call->foreign && !call->heard);
+        answered = answered || (call->ended && !call->silent);
+    }
     (void)text_copy(ret_text, size, calls->disagree ? "the nodes report different clusters" : "no raftmgrd answers");
     if (foreign)
         text_add(ret_text, size, ". ",
                  "If the cluster was created anew, remove this proxy or its container, and make a new one");
+    /* Those daemons report a damaged greeting, or break the handshake off. */
+    else if (answered && !calls->disagree && calls->servers->sight.map.phase == PROXY_INVITED)
+        text_add(ret_text, size, ". ", "If the nodes run raftmgr 0.9.0 or earlier, upgrade them first");
     for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
         if (call->heard)
             text_add(ret_text, size, "; ", "%s: cluster %016" PRIx64, call->address, call->news.map.cluster_id);

@@ -5,6 +5,8 @@ import signal
 from checks import expect, hold
 from helpers.keys import REGISTER_S, certify, distrust, wait_in_force
 from helpers.proxy import READY_S, Proxy, invitation, later
+from helpers.releases import OLD_PROGRAMS, found, replace_and_settle
+from releases import RELEASE_9, TODAY
 from shell import Failure, read_file, run, stays, wait_for, write_file
 from trial import scenario
 
@@ -166,6 +168,23 @@ def proxy_many_authorities(stage, _note):
     first.boot()
     cluster.wait_settled()
     hold("so many authorities get no warning", not first.rmctl("proxy", "invite").stderr)
+
+
+@scenario(durability=(), root=True, long=True, bare=OLD_PROGRAMS, unfenced=OLD_PROGRAMS)
+def upgrade_9_proxy(stage, _note):
+    """Beside daemons of 0.9.0, a proxy names the upgrade. One upgraded standby then leads it to their primary."""
+    cluster = found(stage, RELEASE_9)
+    primary, standby = cluster.data_nodes
+    with Proxy(cluster, cluster=None, nodes=" ".join(node.peer for node in cluster.nodes)) as proxy:
+        proxy.wait_status("0.9.0 or earlier, upgrade them")
+        standby.configure(proxy_introduction="on")
+        replace_and_settle(cluster, standby, TODAY)
+        hold("writes go to the old primary", proxy.wait_ready().server() == primary.host.address)
+        standby.stop_daemon()
+        proxy.wait_status("no raftmgrd answers")
+        hold("a proxy that has been served names no upgrade", "upgrade them" not in proxy.status())
+        standby.start_daemon()
+    cluster.check_rows()
 
 
 @scenario(durability=(), root=True, bare="its hosts go back to snapshots")
