@@ -52,17 +52,6 @@ static void switchover_warn_of_others(struct request *request, const struct sigh
     }
 }
 
-/* The old primary pauses the clients of a PgBouncer, and the new one leads them to itself. */
-static void switchover_warn_of_poolers(struct request *request, const struct sight *sight, const struct member *member)
-{
-    const struct report *report = assessment_report(sight->members, member->node_id);
-
-    for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].kind == PROBLEM_KIND_POOLER)
-            request_tell(request, "WARNING", "clients may get errors. Node \"%s\" has a problem with %s", member->name,
-                         report->problems.list[i].text);
-}
-
 /* A load balancer finds the new primary only by its HTTP port. */
 static void switchover_warn_of_http(struct request *request, const struct sight *sight, const struct member *to)
 {
@@ -102,15 +91,22 @@ static void switchover_warn_of_differences(struct request *request, const struct
     }
 }
 
-/* This is no condition, because a switchover also runs unattended. */
-static void switchover_warn_of_work(struct request *request, const struct sight *sight, const struct member *member)
+/*
+ * Running work is no condition, because a switchover also runs unattended. The old primary pauses the clients of a
+ * PgBouncer, and the new one leads them to itself.
+ */
+static void switchover_warn_of_clients(struct request *request, const struct sight *sight, const struct member *member)
 {
     const struct report *report = assessment_report(sight->members, member->node_id);
 
-    for (uint32_t i = 0; report && i < report->problems.count; i++)
-        if (report->problems.list[i].name == PROBLEM_RUNNING_WORK)
-            request_tell(request, "WARNING", "on node \"%s\", the switchover ends %s", member->name,
-                         report->problems.list[i].text);
+    for (uint32_t i = 0; report && i < report->problems.count; i++) {
+        const struct problem *problem = &report->problems.list[i];
+        if (problem->name == PROBLEM_RUNNING_WORK)
+            request_tell(request, "WARNING", "on node \"%s\", the switchover ends %s", member->name, problem->text);
+        if (problem->kind == PROBLEM_KIND_POOLER)
+            request_tell(request, "WARNING", "clients may get errors. Node \"%s\" has a problem with %s", member->name,
+                         problem->text);
+    }
     if (report && report->problems.unlisted > 0)
         request_tell(request, "WARNING", "node \"%s\" has more to report (%" PRIu32 ") than these warnings show",
                      member->name, report->problems.unlisted);
@@ -153,10 +149,8 @@ void switchover_warn(struct request *request, const struct sight *sight, const s
 {
     switchover_warn_of_others(request, sight, from, to);
     switchover_warn_of_slots(request, from, to);
-    switchover_warn_of_work(request, sight, from);
-    switchover_warn_of_work(request, sight, to);
-    switchover_warn_of_poolers(request, sight, from);
-    switchover_warn_of_poolers(request, sight, to);
+    switchover_warn_of_clients(request, sight, from);
+    switchover_warn_of_clients(request, sight, to);
     switchover_warn_of_http(request, sight, to);
     switchover_warn_of_differences(request, sight, from, to->node_id);
     switchover_warn_of_differences(request, sight, to, from->node_id);
