@@ -110,10 +110,11 @@ static void a_restart_waits_for_its_clients(void)
         node_decide(&cluster, &view, NOW, &plan);
         CU_ASSERT_EQUAL(plan.action.kind == ACT_STOP, waited_us == 0);
         CU_ASSERT_EQUAL(plan.action.spares_short, waited_us == 0);
-        view.service.report.repairs = true;
+        CU_ASSERT_EQUAL(plan.action.ends_idle, waited_us == 0);
+        view.service.report.repairs = view.holds_clients = true;
         node_decide(&cluster, &view, NOW, &plan);
-        CU_ASSERT_FALSE(plan.action.spares_short);
-        view.service.report.repairs = false;
+        CU_ASSERT(!plan.action.spares_short && !plan.action.ends_idle);
+        view.service.report.repairs = view.holds_clients = false;
         view.restart = RESTART_NONE;
     }
     node_observe_restart(&view, NOW + SECOND);

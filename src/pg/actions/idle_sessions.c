@@ -24,8 +24,8 @@ bool idle_sessions_may_be_many(const struct action *action)
 {
     const struct probe *probe = action->probe;
 
-    return action->what.ends_idle && probe->conn && probe->status.state == PG_PRIMARY && !probe->status.stopping &&
-           action->what.stop_fast_us >= INT64_C(1000) * LIMIT_MS * LIMIT_SHARE &&
+    return action->what.ends_idle && action->what.hands_over && probe->conn && probe->status.state == PG_PRIMARY &&
+           !probe->status.stopping && action->what.stop_fast_us >= INT64_C(1000) * LIMIT_MS * LIMIT_SHARE &&
            postmaster_count_children(probe->postmaster.pid) >= MANY_PROCESSES;
 }
 

@@ -51,6 +51,7 @@ void node_restart_by_order(struct node_turn *turn)
         node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = RESTART_FAST_US;
         plan->action.rest_archiver = true;
         plan->action.spares_short = !view->service.report.repairs; /* clients wait for a repair */
+        plan->action.ends_idle = primary && !view->holds_clients;  /* for a checkpoint after that wait */
     }
     plan->action.planned = plan->action.clients_wait = true;
     if (view->listening.last == LISTENING_NOT)
