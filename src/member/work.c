@@ -28,6 +28,8 @@ void manager_perform_work(struct manager *manager)
 void manager_work_progress(struct manager *manager, const char *text)
 {
     (void)text_copy(manager->node.work.progress, sizeof manager->node.work.progress, text);
+    manager_event(manager, EVENT_WORK_PROGRESS, "node=%d task=%s step=%s", manager->node.node_id,
+                  work_name(manager->node.work.running.task), log_quoted(text).text);
 }
 
 void manager_worked(struct manager *manager, const struct work_result *result, int64_t now_us)
