@@ -87,8 +87,9 @@ int candidate_explain(const struct places *places, const char *what, struct err 
     return err_set(err, ERR_COMMAND, "the candidate %s: %s (see '%s')", what, shown, kept.text);
 }
 
+/* opened: the settings of a server that ends its recovery. NULL: it is a standby. */
 static int candidate_launch(struct work *work, const struct places *places, const struct parameters *required,
-                            pid_t *ret_pid, struct err *err)
+                            const char *const *opened, pid_t *ret_pid, struct err *err)
 {
     const struct path sockets = candidate_socket_directory(work);
     const struct path first[] = { path_of("%s/postgres", places->bindir.text), text_of("-D"), places->data };
@@ -100,9 +101,13 @@ static int candidate_launch(struct work *work, const struct places *places, cons
         failed = words_add(&arguments, first[i].text, err);
     if (!failed)
         failed = candidate_write_config(work, places, required, &arguments, err);
+    for (const char *const *at = opened; at && *at && !failed; at++)
+        failed = words_add(&arguments, *at, err);
     if (!failed)
         failed = file_make_directory(sockets.text, 0700, err);
-    if (!failed && !signal_files_has_standby(places->data.text))
+    if (!failed && opened)
+        failed = signal_files_remove_standby(places->data.text, err);
+    else if (!failed && !signal_files_has_standby(places->data.text))
         failed = signal_files_make_standby(places->data.text, err);
     if (failed)
         return failed;
@@ -184,7 +189,7 @@ int candidate_resume(struct work *work, const struct places *places, struct err 
     int failed = control_read_whole(places->data.text, &control, err);
     for (bool again = !failed; again;) {
         given = control.required;
-        failed = candidate_launch(work, places, &given, &pid, err);
+        failed = candidate_launch(work, places, &given, NULL, &pid, err);
         if (!failed)
             failed = candidate_await(places, pid, true, err);
         again = failed && control_read_whole(places->data.text, &control, NULL) == 0 &&
@@ -205,4 +210,17 @@ int candidate_start(struct work *work, const struct places *places, const char *
     else if (!failed && file_exists(path.text))
         failed = file_remove(path.text, err);
     return failed ? failed : candidate_resume(work, places, err);
+}
+
+int candidate_open(struct work *work, const struct places *places, const char *const *settings, struct err *err)
+{
+    struct control control;
+    pid_t pid = 0;
+
+    int failed = control_read_whole(places->data.text, &control, err);
+    if (!failed)
+        failed = candidate_launch(work, places, &control.required, settings, &pid, err);
+    if (failed)
+        return failed;
+    return candidate_await(places, pid, true, err) < 0 ? candidate_explain(places, "does not open", err) : 0;
 }

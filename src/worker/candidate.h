@@ -19,6 +19,8 @@
 int candidate_start(struct work *work, const struct places *places, const char *lines, struct err *err);
 /* The same with the lines of the last call, for `rmctl --look`. */
 int candidate_resume(struct work *work, const struct places *places, struct err *err);
+/* Starts the stopped candidate as a primary, with these further words (NULL-terminated). SWITCH must never take it. */
+int candidate_open(struct work *work, const struct places *places, const char *const *settings, struct err *err);
 /* A fast shutdown, if it runs. No process is left. */
 int candidate_stop(struct work *work, const struct places *places, struct err *err);
 bool candidate_runs(const struct places *places);

@@ -242,6 +242,9 @@ static int arguments_add_all(const struct work *work, const struct places *place
         failed = arguments_add(words, alone[i], err);
     for (size_t i = 0; i < ARRAY_LEN(beside) && !failed && !places->real; i++)
         failed = arguments_add(words, beside[i], err);
+    /* Its copy is never kept, and a repeated drill makes a new one. */
+    if (!failed && work->order.wish.drill)
+        failed = arguments_add(words, "fsync=off", err);
     if (!failed && places->major < NO_STATS_FILES_MAJOR)
         failed = arguments_add(words, "stats_temp_directory=pg_stat_tmp", err);
     if (!failed && places->major < NO_TRIGGER_FILE_MAJOR)

@@ -6,48 +6,24 @@
  */
 #include "base/file.h"
 #include "base/text.h"
-#include "pg/files/control.h"
 #include "worker/restore/recovery.h"
 
 #define OUTPUT_BYTES_MAX (16U << 20)
-#define OPEN_S "86400"
 
 static const char *const closed[] = { "-cmax_worker_processes=0",
                                       "-cautovacuum=off",
                                       "-csynchronous_standby_names=",
                                       "-cdefault_transaction_read_only=off",
                                       "-csession_replication_role=replica", /* no event trigger fires */
-                                      "-cfsync=off",
                                       "-cfull_page_writes=off",
                                       NULL };
 
 /* After a restartpoint, the shutdown notes the timeline on which the replay stands. */
 static int drill_open(struct restore *restore, struct err *err)
 {
-    const struct places *places = &restore->places;
-    const struct path program = path_of("%s/pg_ctl", places->bindir.text);
-    const struct path log = candidate_log(places);
-    static char options[2 * WORDS_BYTES_MAX];
-    const char *const argv[] = { program.text, "start",  "-D", places->data.text, "-wt", OPEN_S,
-                                 "-l",         log.text, "-o", options,           NULL };
-    struct words words = { .count = 0 };
-    struct control control;
-    AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
-
     work_progress("ending the recovery of the copy");
     int failed = copy_stop(restore, err);
-    if (!failed)
-        failed = control_read_whole(places->data.text, &control, err);
-    if (!failed)
-        failed = candidate_write_config(restore->work, places, &control.required, &words, err);
-    if (!failed)
-        failed = source_add_words(&words, closed, err);
-    if (!failed)
-        failed = file_remove(path_of("%s/standby.signal", places->data.text).text, err);
-    if (failed)
-        return failed;
-    source_join_words(&words, "", options, sizeof options);
-    return source_run_check(restore, argv, &output, err) < 0 ? candidate_explain(places, "does not open", err) : 0;
+    return failed ? failed : candidate_open(restore->work, &restore->places, closed, err);
 }
 
 static int drill_amcheck(struct restore *restore, struct err *err)

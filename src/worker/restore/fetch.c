@@ -132,15 +132,17 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
     return copy_save(restore, COPY_AT_TARGET, err);
 }
 
-/* The candidate of an earlier FETCH serves, unless it is beyond the target. ERR_STALE otherwise. */
+/* The candidate of an earlier FETCH serves, unless it is beyond the target, or a drill has not synced it. ERR_STALE
+ * otherwise. */
 static int fetch_go_on(struct search *search, const struct copy *earlier, struct err *err)
 {
     struct restore *restore = search->restore;
     const struct change_wish *wish = &restore->work->order.wish;
     struct control control;
 
-    if (earlier->stage == COPY_NONE || earlier->segment_bytes == 0 || strcmp(earlier->wish.backup, wish->backup) != 0 ||
-        earlier->wish.from_delayed != wish->from_delayed || !fetch_may_lead_to_target(search, &earlier->backup) ||
+    if (earlier->stage == COPY_NONE || earlier->wish.drill || earlier->segment_bytes == 0 ||
+        strcmp(earlier->wish.backup, wish->backup) != 0 || earlier->wish.from_delayed != wish->from_delayed ||
+        !fetch_may_lead_to_target(search, &earlier->backup) ||
         (wish->target_kind == TARGET_TIME && (earlier->until_us == 0 || wish->target_us < earlier->until_us)))
         return -ERR_STALE;
     int failed = candidate_stop(restore->work, &restore->places, err);

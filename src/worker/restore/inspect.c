@@ -90,9 +90,10 @@ void inspect_prepared(struct restore *restore, PGconn *session)
 }
 
 /* Adds its unlogged tables to the list. */
-static int inspect_database(const struct restore *restore, const char *name, char *unlogged, struct err *err)
+static int inspect_database(const struct work *work, const char *conninfo, const char *name, char *unlogged,
+                            struct err *err)
 {
-    AUTO_CONNECTION session = session_of_candidate(restore, name, err);
+    AUTO_CONNECTION session = session_of_copy(work, conninfo, name, err);
     AUTO_ROWS rows = session ? client_query(session, TABLES_SQL, 0, NULL, "its catalog cannot be read", err) : NULL;
 
     if (!rows)
@@ -106,7 +107,12 @@ static int inspect_database(const struct restore *restore, const char *name, cha
 
 int inspect_databases(struct restore *restore, struct err *err)
 {
-    AUTO_CONNECTION session = session_of_candidate(restore, NULL, err);
+    char conninfo[CONNINFO_SIZE];
+
+    work_progress("checking the databases of the copy");
+    if (candidate_conninfo(restore->work, &restore->places, conninfo, err) < 0)
+        return -ERR_DB_QUERY;
+    AUTO_CONNECTION session = session_of_copy(restore->work, conninfo, NULL, err);
     AUTO_ROWS rows = session ? client_query(session, DATABASES_SQL, 0, NULL, "the copy lists no databases", err) : NULL;
     char unlogged[TEXT_SIZE] = "";
     int failed = rows ? 0 : -ERR_DB_QUERY;
@@ -120,8 +126,8 @@ int inspect_databases(struct restore *restore, struct err *err)
                                      "an earlier target.",
                       name);
         else if (!failed)
-            failed = inspect_database(restore, name, unlogged, err);
-        else if (inspect_database(restore, name, unlogged, &later) < 0)
+            failed = inspect_database(restore->work, conninfo, name, unlogged, err);
+        else if (inspect_database(restore->work, conninfo, name, unlogged, &later) < 0)
             work_note(restore->work, CHANGE_WARNING "%s", later.text);
     }
     if (unlogged[0])

@@ -117,7 +117,7 @@ void notes_write(struct restore *restore)
 {
     struct work *work = restore->work;
     const struct copy *copy = &restore->copy;
-    AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
+    AUTO_CONNECTION session = work->order.wish.drill ? NULL : session_of_candidate(restore, NULL, NULL);
     struct err err = { 0 };
     char text[TEXT_SIZE];
 
@@ -132,7 +132,7 @@ void notes_write(struct restore *restore)
     if (!copy->verified)
         work_note(work, "The backup has no manifest, so its files are not verified.");
     notes_check_checksums(restore);
-    if (!session || work->order.wish.drill)
+    if (!session)
         return;
     if (inspect_databases(restore, &err) < 0)
         work_note(work, CHANGE_WARNING "%s", err.text);

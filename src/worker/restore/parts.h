@@ -175,6 +175,8 @@ void supply_list(const struct restore *restore, void (*take)(void *ctx, const ch
 
 /* database: NULL for any. */
 PGconn *session_of_candidate(const struct restore *restore, const char *database, struct err *err);
+/* The same for many databases, with the result of candidate_conninfo(). */
+PGconn *session_of_copy(const struct work *work, const char *conninfo, const char *database, struct err *err);
 /* As raftmgr's role, to the server of this conninfo. */
 PGconn *session_of_role(const struct work *work, const char *conninfo, struct err *err);
 /* As a superuser at the socket of this node's server. database: NULL for any. */

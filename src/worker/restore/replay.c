@@ -123,9 +123,10 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
     struct patience patience = { 0 };
     int64_t starved_at_us = 0;
     char time[TEXT_SIZE];
+    bool asked_to_pause = false;
     int failed = session ? 0 : -ERR_DB_CONN;
 
-    for (unsigned looks = 0; !failed; looks++, before = now->replayed, (void)usleep(LOOK_US)) {
+    for (unsigned looks = 0; !failed; looks++, before = now->replayed) {
         bool asked_again = supply_was_asked_again(restore);
         failed = replay_look(session, now, err);
         if (!failed && source_check_full(&restore->places, err) < 0) /* one record may copy a whole database */
@@ -149,8 +150,12 @@ static int replay_await(struct restore *restore, struct standing *now, struct er
             now->ended = (restore->present.at != 0 && now->replayed.at > restore->present.at) ||
                          (starved_at_us != 0 && clock_boot_us() - starved_at_us > END_US &&
                           (now->replayed.at >= restore->present.at || !reach_awaits(restore, &patience)));
+        asked_to_pause = asked_to_pause || now->ended || arrived;
         if (now->ended || arrived)
             (void)session_ask(session, "SELECT pg_wal_replay_pause()", time);
+        /* A server that has paused by itself is between two records. One that was asked may still apply one. */
+        if (!now->paused || asked_to_pause)
+            (void)usleep(LOOK_US);
     }
     return failed;
 }
@@ -198,6 +203,7 @@ int replay_to_target(struct restore *restore, struct err *err)
     struct standing now = { 0 };
     int failed = 0;
 
+    work_progress("starting the recovery of the copy");
     for (unsigned starts = 0; starts < STARTS_MAX; starts++) {
         failed = candidate_stop(restore->work, &restore->places, err);
         screen_begin(restore);

@@ -23,13 +23,18 @@ static PGconn *session_open(const struct work *work, const char *conninfo, const
     return client_connect(keys, values, server, err);
 }
 
+PGconn *session_of_copy(const struct work *work, const char *conninfo, const char *database, struct err *err)
+{
+    return session_open(work, conninfo, database, "the restored copy", err);
+}
+
 PGconn *session_of_candidate(const struct restore *restore, const char *database, struct err *err)
 {
     char conninfo[CONNINFO_SIZE];
 
     if (candidate_conninfo(restore->work, &restore->places, conninfo, err) < 0)
         return NULL;
-    return session_open(restore->work, conninfo, database, "the restored copy", err);
+    return session_of_copy(restore->work, conninfo, database, err);
 }
 
 PGconn *session_of_role(const struct work *work, const char *conninfo, struct err *err)

@@ -37,7 +37,7 @@ struct copying {
     const struct restore *restore;
     uint64_t free_before;
     uint64_t copied_before;
-    int64_t tell_at_us;
+    int64_t look_at_us, tell_at_us;
     struct err full;
 };
 
@@ -125,11 +125,23 @@ static struct copying source_begin_copying(const struct restore *restore)
                              .tell_at_us = clock_boot_us() + SECOND_US };
 }
 
+/* Most files are small, and a look costs more than their copy. */
+static int source_watch_files(void *ctx, struct err *err)
+{
+    struct copying *copying = ctx;
+    int64_t now_us = clock_boot_us();
+
+    if (now_us < copying->look_at_us)
+        return 0;
+    copying->look_at_us = now_us + WATCH_MS * INT64_C(1000);
+    return source_watch_copy(ctx, err);
+}
+
 int source_copy(const struct restore *restore, const char *from, const char *to, struct err *err)
 {
     struct copying copying = source_begin_copying(restore);
 
-    return tree_copy(from, to, TREE_INSIDE, &(struct file_watch){ source_watch_copy, &copying }, err);
+    return tree_copy(from, to, TREE_INSIDE, &(struct file_watch){ source_watch_files, &copying }, err);
 }
 
 static int source_run_program(const struct restore *restore, const char *const *argv, bool discreet, struct buf *output,

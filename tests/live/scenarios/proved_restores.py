@@ -17,7 +17,7 @@ from helpers.backups import each_case, lose_all_data, overwrite, sees
 from helpers.disks import SmallDisks
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_marks, checksums, commit, look, make_marks, mark,
                        marks, new_cluster, restore)
-from shell import Failure, run, wait_for, write_file
+from shell import Failure, read_file, run, wait_for, write_file
 from streamed import end_segment
 from trial import scenario
 from wal import is_well, mounted, switch_to
@@ -430,3 +430,25 @@ def restore_drill(stage, note):
         named_problems.wait(primary, "restore_test_failed")
     each_case(primary, note, untested, passes, backups_are_gone, hole_that_the_node_could_fill, damaged_newest, wrong_index,
               gives_way, passes)
+
+
+@scenario(durability=(), bare=BARE)
+def drill_begins_anew(stage, _note):
+    """a drill syncs none of its files, so it makes a new copy after a power cut, and does not blame the backup"""
+    cluster = new_cluster(stage)
+    primary, standby = cluster.data_nodes
+    primary.sql("CREATE TABLE resting AS SELECT 1 AS id", database="app")
+    backup = cluster.back_up()
+    cluster.wait_archived()
+    archiver = next(pid for pid in primary.postgres_pids() if "archiver" in read_file(f"/proc/{pid}/cmdline"))
+    primary.host.signal(archiver, signal.SIGSTOP)
+    try:
+        restore(primary, "--drill", "--backup", backup, "--no-wait")
+        wait_for("the copy to wait for WAL", lambda: "replaying WAL: at" in str(standby.status()["change"]), RESTORE_S, 0.1)
+        standby.host.kill()
+        os.unlink(*glob.glob(standby.host.path("*next*", table_file(primary, "resting"))))
+    finally:
+        primary.host.signal(archiver, signal.SIGCONT)
+    standby.boot()
+    expect(restore(primary), "has passed")
+    cluster.wait_settled()
