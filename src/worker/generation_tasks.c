@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/state_file.h"
+#include "base/tree.h"
 #include "pg/connections/programs.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/data_directory.h"
@@ -15,6 +16,7 @@
 #include "pg/files/volume_stamps.h"
 #include "worker/candidate.h"
 #include "worker/kept.h"
+#include "worker/parcel.h"
 
 int generation_discard(struct work *work, struct err *err)
 {
@@ -100,6 +102,31 @@ static bool switch_finds_foreign_data(const struct work *work)
     return foreign;
 }
 
+/*
+ * The new server will change the files that the parcel shares with it, so a delayed standby needs a copy. That has its
+ * name only when it is whole, and stays until FINISH. Writes do not wait for room: another node may have some.
+ */
+static int switch_keep_parcel(struct work *work, const struct layout *layout, const struct places *places,
+                              struct err *err)
+{
+    const struct path draft = path_of("%s" FILE_DRAFT, places->parcel.text);
+    const struct path kept = layout_parcel(layout);
+    int failed = 0;
+
+    if (work->order.none_late || !file_exists(places->parcel.text))
+        return 0;
+    if (!file_exists(kept.text)) {
+        work_progress("keeping the new files for the delayed standbys");
+        failed = tree_copy(places->parcel.text, draft.text, 0, NULL, err);
+        if (!failed)
+            failed = file_sync(draft.text, FILE_SYSTEM, err);
+    }
+    if (failed)
+        return failed == -ERR_NO_SPACE ? tree_remove(draft.text, 0, err) : failed;
+    failed = file_rename(draft.text, kept.text, FILE_IF_THERE | FILE_SYNC, err);
+    return failed ? failed : parcel_offer(work, work->order.made.id, kept.text, NULL, err);
+}
+
 static int switch_prepare(struct work *work, struct layout **ret, struct err *err)
 {
     struct places places;
@@ -119,6 +146,8 @@ static int switch_prepare(struct work *work, struct layout **ret, struct err *er
         failed = places_copy_own(work, layout, err);
     if (!failed && has_data)
         failed = switch_write_identity(work, places.data.text, err);
+    if (!failed && has_data)
+        failed = switch_keep_parcel(work, layout, &places, err);
     layout->has_data = has_data;
     layout->foreign = switch_finds_foreign_data(work);
     layout->made = work->order.made.id;

@@ -14,7 +14,7 @@ void places_describe(const struct work *work, const struct layout *layout, struc
         .data = layout->places[PLACE_DATA].candidate,
         .wal = layout->places[PLACE_WAL].candidate,
         .config = path_of("%s/candidate", work->home.text),
-        .parcel = layout_parcel(layout),
+        .parcel = path_of("%s/parcel", layout_beside_data(layout, "scratch").text),
         .scratch = layout_beside_data(layout, "scratch"),
     };
 }
@@ -64,7 +64,7 @@ static int places_remove_data(const struct layout *layout, struct err *err)
         if (!failed && folder.handle) /* an earlier try may have died before its sync */
             failed = file_sync_dir(place->present.text, err);
     }
-    return failed;
+    return failed ? failed : data_place_remove_own(layout_parcel(layout).text, err);
 }
 
 int places_remove(struct work *work, const struct layout *layout, struct err *err)
@@ -77,8 +77,6 @@ int places_remove(struct work *work, const struct layout *layout, struct err *er
         failed = folder.type == DT_DIR ? candidate_end_servers(folder.path.text, err) : 0;
     if (!failed && layout->generation == 0)
         failed = places_remove_data(layout, err);
-    if (!failed && layout->generation == 0)
-        failed = data_place_remove_own(places.parcel.text, err);
     if (!failed)
         failed = data_place_remove_own(layout_beside_data(layout, LAYOUT_OUTER).text, err);
     if (!failed)

@@ -6,11 +6,11 @@
 
 struct places {
     unsigned major;
-    struct path bindir;  /* the programs of that version */
-    struct path data;    /* the candidate's data directory until SWITCH: on the file system of the present one */
-    struct path wal;     /* what its pg_wal leads to; "": it is a folder in `data` */
-    struct path config;  /* the files with which it runs until SWITCH (candidate.h), and its log */
-    struct path parcel;  /* for the parcel of an upgrade, beside `data`. It stays until FINISH */
+    struct path bindir; /* the programs of that version */
+    struct path data;   /* the candidate's data directory until SWITCH: on the file system of the present one */
+    struct path wal;    /* what its pg_wal leads to; "": it is a folder in `data` */
+    struct path config; /* the files with which it runs until SWITCH (candidate.h), and its log */
+    struct path parcel; /* of an upgrade, in `scratch`: it shares files with the candidate, so it must go with SWITCH */
     struct path scratch; /* for anything else that is large, beside `data`. It goes with SWITCH and DISCARD */
     bool real;           /* the present server has stopped, so the candidate gets its memory and its keys */
 };

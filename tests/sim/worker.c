@@ -120,7 +120,7 @@ static int64_t task_switch(struct host *host)
     else
         worker_discard(host);
     worker->made = order->made.id;
-    worker->parcel = worker->has_data && order->wish.kind == CHANGE_UPGRADE ? order->made.id : 0;
+    worker->parcel = worker->has_data && order->wish.kind == CHANGE_UPGRADE && !order->none_late ? order->made.id : 0;
     worker->directory = order->directory;
     worker->switching = worker->switched = true;
     switch_set_aside(host);

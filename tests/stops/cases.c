@@ -8,6 +8,7 @@
 #include "pg/node_config.h"
 #include "unit/fake_source.h"
 #include "unit/host_files.h"
+#include "worker/parcel.h"
 #include "worker/places.h"
 #include "worker/rejoin.h"
 
@@ -87,6 +88,21 @@ static int build(struct err *err)
     if (!failed)
         failed = places_configure(work, &places, err);
     return failed ? failed : places_complete(work, &places, &work->order.made, err);
+}
+
+/* Its file is one of the candidate's. */
+static int offer(struct err *err)
+{
+    struct work *work = work_begin();
+    struct places places;
+
+    int failed = places_find(work, &places, err);
+    if (!failed)
+        failed = file_make_directory(places.parcel.text, 0700, err);
+    if (!failed)
+        failed =
+            file_link(path_of("%s/base/1", places.data.text).text, path_of("%s/1", places.parcel.text).text, 0, err);
+    return failed ? failed : parcel_offer(work, work->order.made.id, places.parcel.text, NULL, err);
 }
 
 static int change_over(struct err *err)
@@ -242,13 +258,13 @@ const struct stop_case stop_cases[] = {
     { "build-upgrade", DEBIAN, .task = build, .after = change_over },
     { "build-restore", PLAIN, .task = build, .after = change_over },
     { "build-fixed", PLAIN, FIXED, .task = build, .after = change_over },
-    { "switch-upgrade", DEBIAN, .before = { build }, .task = change_over, .loose = OWN_COPY },
+    { "switch-upgrade", DEBIAN, .before = { build, offer }, .task = change_over, .loose = OWN_COPY },
     { "switch-restore", PLAIN, .before = { build }, .task = change_over },
     { "switch-fixed", PLAIN, FIXED, { build }, .task = change_over },
     { "switch-without-data", DEBIAN, .task = change_over, .loose = OWN_COPY },
-    { "discard-upgrade", DEBIAN, .before = { build, lend }, .task = discard },
+    { "discard-upgrade", DEBIAN, .before = { build, offer, lend }, .task = discard },
     { "discard-fixed", PLAIN, FIXED, { build }, .task = discard },
-    { "finish-upgrade", DEBIAN, .before = { build, change_over }, .task = finish },
+    { "finish-upgrade", DEBIAN, .before = { build, offer, change_over }, .task = finish },
     { "finish-fixed", PLAIN, FIXED, { build, change_over }, .task = finish },
     { "rewind", STANDBY WAL_APART, .task = run_rewind, .is_done = has_rejoined, .loose = NOTES },
     { "clone", STANDBY WAL_APART, .first = note_volumes, .task = run_clone, .is_done = has_rejoined, .loose = NOTES },
@@ -265,6 +281,7 @@ const struct stop_case stop_cases[] = {
 
 const struct stop_plant stop_plants[] = {
     { "the candidate is not synced", "build-restore", { .unsynced = "*next" } },
+    { "the parcel for a late standby is not synced", "switch-upgrade", { .unsynced = "*/parcel" FILE_DRAFT } },
     { "a file is renamed before it is synced", "switch-restore", { .unsynced = "*/generation" FILE_DRAFT } },
     { "a directory is not synced after a rename", "switch-restore", { .unsynced = "*/srv" } },
     { "the mark follows the move of the old data", "clone", { .late = "*/unfinished", .until = "*/data.old-7" } },

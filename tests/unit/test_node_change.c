@@ -113,6 +113,21 @@ static void starts_no_other_system(void)
     }
 }
 
+/* The delay counts as COMMIT has found it. */
+static void keeps_the_parcel_for_a_late_standby(void)
+{
+    for (uint32_t delay_ms = 0; delay_ms <= 1; delay_ms++) {
+        begin(PHASE_COMMITTED, delay_ms);
+        cluster.members[2].replication.apply_delay_ms = !delay_ms;
+        view.node_id = B;
+        view.raft_id = cluster.members[1].raft_id;
+        view.directory = agreed_directory(B);
+        decide(PG_STOPPED);
+        CU_ASSERT_FATAL(plan.work_begins && plan.work.task == WORK_SWITCH);
+        CU_ASSERT_EQUAL(plan.work.none_late, delay_ms == 0);
+    }
+}
+
 static void goes_on_alone_after_its_switch(void)
 {
     static const struct assessment nobody;
@@ -141,6 +156,7 @@ static const struct unit_test tests[] = {
     { "a delayed standby runs again when its build has failed", runs_again_after_a_failure },
     { "a server that takes no login is stopped, and the worker compares", builds_without_a_login },
     { "no server of another system is started", starts_no_other_system },
+    { "a switch keeps the parcel only if a standby is late", keeps_the_parcel_for_a_late_standby },
     { "without a majority, a node may go on alone once it has switched", goes_on_alone_after_its_switch },
 };
 

@@ -35,6 +35,7 @@ static const struct field order_fields[] = {
     WISH(amcheck, NUMBER),
     NUMBER(work_order, maker),
     NUMBER(work_order, all_compare),
+    NUMBER(work_order, none_late),
     NUMBER(work_order, seal.timeline),
     NUMBER(work_order, seal.lsn),
     MADE(work_order),

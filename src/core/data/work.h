@@ -43,7 +43,8 @@ enum work_task {
     /*
      * The server is stopped, or its data is gone. Sets the old data aside, and moves the node to `generation`: to the
      * candidate of `made.id` with the identity `directory`. Without such a candidate, or if `directory` is 0, the node
-     * gets the paths and the configuration of `made.major`, and no data. It says which by `has_candidate`.
+     * gets the paths and the configuration of `made.major`, and no data. It says which by `has_candidate`. The
+     * parcel of an upgrade ends here, unless a delayed standby needs it.
      */
     WORK_SWITCH = 6,
     /* On each node, when the new generation has a primary. It is repeated until it succeeds. For a restore, CHORES is
@@ -66,6 +67,7 @@ struct work_order {
     struct change_wish wish;
     bool maker;
     bool all_compare;            /* it is an upgrade. The daemon and the worker of 0.9.0 use this field too */
+    bool none_late;              /* SWITCH: no delayed standby is still to fetch the parcel */
     struct wal_point seal;       /* an upgrade, from MAKE on: the end of the old primary's shutdown checkpoint */
     struct made made;            /* from BUILD on */
     int32_t source;              /* BUILD */

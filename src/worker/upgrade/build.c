@@ -29,6 +29,7 @@ static int build_fetch(struct upgrade *upgrade, struct err *err)
 {
     const char *parcel = upgrade->places.parcel.text;
 
+    work_progress("receiving the new files");
     int failed = parcel_withdraw(upgrade->work, upgrade->work->order.made.id, err);
     if (!failed)
         failed = tree_remove(parcel, 0, err);
@@ -53,6 +54,14 @@ static int build_make_folder(struct build *build, const char *path, struct err *
     return failed || is_space ? failed : file_set_mode(folder.text, build->folder_mode, err);
 }
 
+/* A link has the mode that the maker's file has. */
+static int build_take_file(const struct build *build, const char *from, const char *to, bool shares, struct err *err)
+{
+    int failed = file_copy(from, to, build->file_mode | (shares ? FILE_LINK : 0), err);
+
+    return failed || !shares ? failed : file_set_mode(to, build->file_mode, err);
+}
+
 /* NOLINTNEXTLINE(misc-no-recursion): a data directory has few levels */
 static int build_unpack(struct build *build, const char *within, struct err *err)
 {
@@ -68,7 +77,7 @@ static int build_unpack(struct build *build, const char *within, struct err *err
         if (folder.type == DT_DIR)
             failed = build_unpack(build, path.text, err);
         else if (strcmp(path.text, UPGRADE_RELATIONS) != 0)
-            failed = file_copy(folder.path.text, to.text, build->file_mode, err);
+            failed = build_take_file(build, folder.path.text, to.text, freeze_shares(path.text), err);
         /* The parcel has only the used part of the last segment. A full disk must show now, not at a write of WAL. */
         if (!failed && folder.type != DT_DIR && strcmp(within, "pg_wal") == 0 && wal_file_is_segment(folder.name))
             failed = file_fill(to.text, FILE_WHOLE, build->segment_bytes, 0, err);
@@ -164,6 +173,7 @@ int upgrade_build(struct work *work, struct err *err)
         failed = build_fetch(upgrade, err);
     if (failed)
         return failed;
+    work_progress("linking its tables");
     build.file_mode = data_directory_file_mode(upgrade->old_data);
     build.folder_mode = build.file_mode & S_IRGRP ? 0750 : 0700;
     failed = build_unpack(&build, "", err);

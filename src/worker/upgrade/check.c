@@ -199,8 +199,7 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
         work_note(work, "Each node needs a pgBackRest that knows the new version.");
     if (value_is_true(rows, 0, 1))
         work_note(work, "Take a new base backup afterwards: the present ones restore only the old version.");
-    int failed = differences_of_primary(&check->upgrade, &check->old, err);
-    return failed ? failed : stale_judge(&check->upgrade, &check->old, true, err);
+    return differences_of_primary(&check->upgrade, &check->old, err);
 }
 
 /* The primary's pg_control goes to all nodes. BUILD looks again, also if the upstream has not answered here. */
@@ -263,7 +262,6 @@ static void check_rehearse(struct check *check, struct err *err)
     struct upgrade *upgrade = &check->upgrade;
     int64_t begun_us = clock_boot_us();
 
-    work_progress("running pg_upgrade --check");
     (void)check_passes(check, pg_upgrade_run(upgrade, &check->old, err), err);
     if (!check->lacking && check_passes(check, private_start(upgrade, PRIVATE_NEW, &check->fresh, err), err))
         (void)check_passes(check, rehearsal_run(upgrade, &check->old, &check->fresh, err), err);

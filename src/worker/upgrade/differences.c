@@ -45,18 +45,30 @@ static const struct {
       "commit timestamps of all present rows are lost", "turn that off" },
 };
 
+struct differences {
+    struct names unlogged;
+    struct stale stale;
+};
+
 static int differences_visit(void *ctx, PGconn *database, struct err *err)
 {
-    return names_ask(ctx, database, unlogged_sql, NULL) == 0 ? 0 : names_ask(ctx, database, unlogged_size_sql, err);
+    struct differences *found = ctx;
+
+    int failed = stale_take(&found->stale, database, err);
+    if (failed || names_ask(&found->unlogged, database, unlogged_sql, NULL) == 0)
+        return failed;
+    return names_ask(&found->unlogged, database, unlogged_size_sql, err);
 }
 
 int differences_of_primary(struct upgrade *upgrade, const struct local_login *old, struct err *err)
 {
-    struct names unlogged = { 0 };
+    struct differences found = { 0 };
+    int jobs = upgrade->work->order.task == WORK_MAKE ? plan_jobs(&upgrade->plan) : 1; /* clients need the rest */
     AUTO_CONNECTION server = login_connect(old, "template1", err);
 
-    int failed = server ? login_visit_databases(old, differences_visit, &unlogged, err) : -ERR_DB_CONN;
-    differences_tell(upgrade, LOSS_UNLOGGED, "unlogged tables are emptied", &unlogged, "make them logged");
+    int failed =
+        server ? login_ask_databases(old, stale_sql(upgrade), jobs, differences_visit, &found, err) : -ERR_DB_CONN;
+    differences_tell(upgrade, LOSS_UNLOGGED, "unlogged tables are emptied", &found.unlogged, "make them logged");
     if (!failed)
         failed = slots_judge(upgrade, old, server, err);
     for (size_t i = 0; i < ARRAY_LEN(of_cluster) && !failed; i++) {
@@ -64,6 +76,7 @@ int differences_of_primary(struct upgrade *upgrade, const struct local_login *ol
         failed = names_ask(&names, server, of_cluster[i].sql, err);
         differences_tell(upgrade, of_cluster[i].kind, of_cluster[i].loss, &names, of_cluster[i].remedy);
     }
+    stale_judge(upgrade, &found.stale);
     return failed;
 }
 

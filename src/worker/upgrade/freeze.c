@@ -2,7 +2,8 @@
  * freeze.c - makes the parcel: all that pg_upgrade has written, before a server changes it.
  *
  * A file of the candidate that has the inode of an old one is a part of a table. It stays out, and its relation gets a
- * line in the list. Tablespaces and pg_wal are plain folders in the parcel.
+ * line in the list. The other files of databases are linked, and the rest is copied. Tablespaces and pg_wal are plain
+ * folders in the parcel.
  */
 #include "worker/upgrade/parts.h"
 
@@ -120,12 +121,13 @@ static int freeze_file(struct freeze *freeze, const struct folder *folder, const
 
     if (stat(folder->path.text, &file) < 0)
         return err_set_errno(err, errno, "could not look at '%s'", folder->path.text);
-    if (file.st_nlink > 1 && (path_is_within(path, "base") || path_is_within(path, "pg_tblspc")))
+    if (file.st_nlink > 1 && freeze_shares(path))
         return freeze_list_relation(freeze, folder, &file, path, err);
     if (is_wal && order > 0)
         return 0; /* prepared for later WAL */
     return file_copy_part(folder->path.text, path_of("%s/%s", freeze->upgrade->places.parcel.text, path).text,
-                          is_wal && order == 0 ? freeze->last_segment_bytes : FILE_WHOLE, 0600, NULL, err);
+                          is_wal && order == 0 ? freeze->last_segment_bytes : FILE_WHOLE,
+                          freeze_shares(path) ? 0600 | FILE_LINK : 0600, NULL, err);
 }
 
 /* At the top only PostgreSQL's own folders count: the rest is this node's configuration, or pg_upgrade's logs. */

@@ -12,7 +12,7 @@
 /* Whatever the operator has set for the role or the database. */
 static const char session_options[] =
     "-c search_path=pg_catalog -c statement_timeout=0 -c lock_timeout=20s -c lc_messages=C -c exit_on_error=off"
-    " -c client_min_messages=error -c default_transaction_read_only=off " CONNINFO_READ_COMMITTED;
+    " -c jit=off -c client_min_messages=error -c default_transaction_read_only=off " CONNINFO_READ_COMMITTED;
 
 PGconn *login_connect(const struct local_login *login, const char *database, struct err *err)
 {
@@ -72,16 +72,52 @@ PGresult *login_list_databases(const struct local_login *login, struct err *err)
                         0, NULL, "could not list the databases", err);
 }
 
-int login_visit_databases(const struct local_login *login, login_visit_fn visit, void *ctx, struct err *err)
+static int login_send(const struct local_login *login, const char *name, const char *sql, PGconn **ret, struct err *err)
+{
+    *ret = login_connect(login, name, err);
+    if (!*ret)
+        return -ERR_DB_CONN;
+    return !sql || PQsendQuery(*ret, sql)
+               ? 0
+               : client_set_error(err, ERR_DB_QUERY, "could not ask the old server", PQerrorMessage(*ret));
+}
+
+int login_ask_databases(const struct local_login *login, const char *sql, int jobs, login_visit_fn visit, void *ctx,
+                        struct err *err)
 {
     AUTO_ROWS names = login_list_databases(login, err);
+    PGconn *sessions[UPGRADE_JOBS_MAX] = { NULL };
     int failed = names ? 0 : -ERR_DB_QUERY;
 
-    for (int i = 0; !failed && i < PQntuples(names); i++) {
-        AUTO_CONNECTION database = login_connect(login, PQgetvalue(names, i, 0), err);
-        failed = database ? visit(ctx, database, err) : -ERR_DB_CONN;
+    assert(jobs >= 1 && jobs <= UPGRADE_JOBS_MAX);
+    for (int i = 0, sent = 0; !failed && i < PQntuples(names); i++) {
+        for (; !failed && sent < i + jobs && sent < PQntuples(names); sent++)
+            failed = login_send(login, PQgetvalue(names, sent, 0), sql, &sessions[sent % jobs], err);
+        AUTO_CONNECTION database = sessions[i % jobs];
+        sessions[i % jobs] = NULL;
+        failed = failed ? failed : visit(ctx, database, err);
     }
+    for (int i = 0; i < jobs; i++)
+        PQfinish(sessions[i]);
     return failed;
+}
+
+PGresult *login_take_rows(PGconn *database, const char *what, struct err *err)
+{
+    PGresult *rows;
+
+    while (PQresultStatus(rows = PQgetResult(database)) == PGRES_COMMAND_OK)
+        PQclear(rows);
+    if (PQresultStatus(rows) == PGRES_TUPLES_OK)
+        return rows;
+    PQclear(rows);
+    (void)client_set_error(err, ERR_DB_QUERY, what, PQerrorMessage(database));
+    return NULL;
+}
+
+int login_visit_databases(const struct local_login *login, login_visit_fn visit, void *ctx, struct err *err)
+{
+    return login_ask_databases(login, NULL, 1, visit, ctx, err);
 }
 
 void login_fill_words(const struct local_login *login, struct login_words *ret)

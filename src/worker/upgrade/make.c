@@ -24,6 +24,7 @@ int upgrade_complete(struct upgrade *upgrade, const struct made *made, struct er
         return failed;
     if (end.lsn.at != made->base.lsn.at || end.timeline.no != made->base.timeline.no)
         return err_set(err, ERR_CORRUPT, "the upgraded data does not end where pg_upgrade has left it");
+    work_progress("flushing the new data to disk");
     /* One call for a thousand small files. The tables are on disk already, so it does not wait for them. */
     failed = file_sync(places->parcel.text, FILE_SYSTEM, err);
     if (!failed)
@@ -118,7 +119,6 @@ int upgrade_make(struct work *work, struct err *err)
         failed = make_take_timeline(&upgrade, err);
     if (failed)
         return failed;
-    work_progress("running pg_upgrade");
     failed = work_verdict(work, old_directory_upgrade(&upgrade, err), err);
     if (!failed && keeps_timeline)
         failed = make_take_history(&upgrade, err);

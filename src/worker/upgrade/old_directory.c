@@ -95,12 +95,11 @@ static int old_directory_compare(struct upgrade *upgrade, struct err *err)
 {
     struct local_login old;
 
+    work_progress("checking the stopped primary");
     int failed = private_start(upgrade, PRIVATE_OLD, &old, err);
     if (failed)
         return failed;
     failed = differences_of_primary(upgrade, &old, err);
-    if (!failed)
-        failed = stale_judge(upgrade, &old, false, err);
     int running = private_stop(upgrade, PRIVATE_OLD, failed ? NULL : err);
     return failed ? failed : running;
 }

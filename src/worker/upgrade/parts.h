@@ -12,6 +12,7 @@
     "--without"
 #define UPGRADE_PORT "50432" /* of the private servers: it is only a part of a socket's name */
 #define NAMES_SIZE 240
+#define UPGRADE_JOBS_MAX 8
 #define UPGRADE_RELATIONS "raftmgr.relations" /* in the parcel: lines "OLD NEW", two paths in a data directory */
 
 /* What CHECK has learned from the running server, and MAKE needs when that is stopped. */
@@ -49,6 +50,8 @@ struct local_login {
 /* Finds the old programs, and opens the places. */
 int upgrade_begin(struct work *work, struct upgrade *ret, struct err *err);
 int plan_learn(PGconn *old, unsigned major, struct plan *plan, struct err *err);
+/* So many databases are worked on at once. */
+int plan_jobs(const struct plan *plan);
 int plan_save(const struct upgrade *upgrade, struct err *err);
 int plan_load(struct upgrade *upgrade, struct err *err);
 /* Makes the candidate anew by initdb, with this node's configuration and without standby.signal. */
@@ -63,6 +66,13 @@ PGconn *login_connect(const struct local_login *login, const char *database, str
 PGresult *login_list_databases(const struct local_login *login, struct err *err);
 typedef int (*login_visit_fn)(void *ctx, PGconn *database, struct err *err);
 int login_visit_databases(const struct local_login *login, login_visit_fn visit, void *ctx, struct err *err);
+/*
+ * The same, but `sql` is sent to up to `jobs` databases before their turn, so that these work at once. It may have
+ * several statements. Each call of login_take_rows() gives the rows of the next query among them, or NULL.
+ */
+int login_ask_databases(const struct local_login *login, const char *sql, int jobs, login_visit_fn visit, void *ctx,
+                        struct err *err);
+PGresult *login_take_rows(PGconn *database, const char *what, struct err *err);
 
 struct login_words {
     const char *host, *port, *user; /* options of PostgreSQL's programs, */
@@ -108,6 +118,7 @@ int names_ask(struct names *names, PGconn *server, const char *sql, struct err *
 /* "these LOSS: NAMES; REMEDY, or accept that". Does nothing without names. */
 void differences_tell(struct upgrade *upgrade, enum loss kind, const char *loss, const struct names *names,
                       const char *remedy);
+/* With one session in each database. It also sets has_stale_indexes. */
 int differences_of_primary(struct upgrade *upgrade, const struct local_login *old, struct err *err);
 /* Of any running server. */
 int differences_of_followers(struct upgrade *upgrade, PGconn *old, struct err *err);
@@ -129,8 +140,14 @@ int slots_drop_spare(const struct work *work, struct err *err);
 enum { STALE_NAME, STALE_KEY, STALE_EXCLUDES, STALE_BYTES, STALE_IS_VALID, STALE_IS_UNIQUE, STALE_OID };
 /* The indexes that an upgrade between these versions makes stale, with the columns above. */
 PGresult *stale_list_indexes(PGconn *database, unsigned from, unsigned to, struct err *err);
-/* Judges the stored values, and sets has_stale_indexes. tells: it names those indexes. */
-int stale_judge(struct upgrade *upgrade, const struct local_login *old, bool tells, struct err *err);
+struct stale {
+    struct names indexes, unique, values;
+};
+/* The statements for login_ask_databases(), and what takes their rows. */
+const char *stale_sql(const struct upgrade *upgrade);
+int stale_take(struct stale *stale, PGconn *database, struct err *err);
+/* Judges the stored values, and sets has_stale_indexes. CHECK also names those indexes. */
+void stale_judge(struct upgrade *upgrade, const struct stale *stale);
 /* After pg_upgrade: marks them invalid in the candidate. */
 int stale_disable_indexes(struct upgrade *upgrade, struct err *err);
 
@@ -155,6 +172,14 @@ int old_directory_upgrade(struct upgrade *upgrade, struct err *err);
 
 /* freeze.c */
 
+/*
+ * The parcel and the candidate share this file by a link. Until SWITCH the candidate runs only as a standby without
+ * WAL, which changes nothing in the folder of a database (G9.4).
+ */
+static inline bool freeze_shares(const char *path)
+{
+    return path_is_within(path, "base") || path_is_within(path, "pg_tblspc");
+}
 /* Fills the parcel from what pg_upgrade has made. Nothing is synced. */
 int freeze_candidate(const struct upgrade *upgrade, const struct made *made, struct err *err);
 

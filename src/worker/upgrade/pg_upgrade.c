@@ -17,7 +17,6 @@
 #define NO_SYNC_MAJOR 15
 #define OUTPUT_FOLDER_MAJOR 15
 #define FINDING_SIZE 150
-#define JOBS_MAX 8
 #define OUTPUT_BYTES_MAX (16U << 20)
 #define DETAILS_BYTES_MAX (256U << 20)
 #define DETAILS_KEPT_BYTES 65536
@@ -176,8 +175,7 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
     const struct places *places = &upgrade->places;
     const struct path program = path_of("%s/pg_upgrade", places->bindir.text);
     const struct path sockets = candidate_socket_directory(upgrade->work);
-    long cores = upgrade->plan.one_job ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
-    const struct path jobs = text_of("--jobs=%ld", cores < 1 ? 1 : cores < JOBS_MAX ? cores : JOBS_MAX);
+    const struct path jobs = text_of("--jobs=%d", plan_jobs(&upgrade->plan));
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
     struct path bindir;
     struct path old_options;
@@ -190,6 +188,7 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
         failed = private_options(upgrade, false, &new_options, err);
     if (failed)
         return failed;
+    work_progress("running pg_upgrade%s", live ? " --check" : "");
     /* Beside a running server the two ports have to differ. */
     const char *new_port = live && strcmp(live->port, UPGRADE_PORT) == 0 ? "50433" : UPGRADE_PORT;
     const char *last = live ? "--check" : places->major >= NO_SYNC_MAJOR ? "--no-sync" : NULL;

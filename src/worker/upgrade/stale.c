@@ -62,38 +62,38 @@ static const char values_sql[] =
     "  coalesce(pg_get_expr(adbin, adrelid), 'tsvector') AS expression, concat(adbin) AS tree, '' AS classes"
     "  FROM pg_attribute a JOIN pg_class c ON c.oid = attrelid JOIN pg_type t ON t.oid = atttypid"
     "  LEFT JOIN pg_attrdef ON (adrelid, adnum) = (attrelid, attnum) AND attgenerated = 's'"
-    "  WHERE CASE WHEN c.oid >= 16384 AND relkind IN ('r', 'm') AND relpersistence = 'p' AND NOT attisdropped"
+    "  WHERE attrelid >= 16384 AND CASE WHEN relkind IN ('r', 'm') AND relpersistence = 'p' AND NOT attisdropped"
     "   AND (attgenerated = 's' OR 'tsvector'::regtype IN (atttypid, typbasetype, typelem))"
     "   THEN pg_relation_size(c.oid) > 0 END"
     " UNION ALL SELECT format('%s (its partition key)', partrelid::regclass), pg_get_expr(partexprs, partrelid),"
     "  partexprs::text, '' FROM pg_partitioned_table WHERE partexprs IS NOT NULL)" STALE_SQL " ORDER BY 1";
 
-struct stale {
-    const struct upgrade *upgrade;
-    struct names indexes, unique, values;
-};
+#define REFUSED "could not list what the new version computes differently"
 
-static PGresult *stale_ask(PGconn *database, const char *sql, unsigned from, unsigned to, struct err *err)
+PGresult *stale_list_indexes(PGconn *database, unsigned from, unsigned to, struct err *err)
 {
     const struct label versions[] = { label_of("%u", from), label_of("%u", to) };
     const char *const values[] = { versions[0].text, versions[1].text };
 
-    return client_query(database, sql, 2, values, "could not list what the new version computes differently", err);
+    return client_query(database, indexes_sql, 2, values, REFUSED, err);
 }
 
-PGresult *stale_list_indexes(PGconn *database, unsigned from, unsigned to, struct err *err)
+const char *stale_sql(const struct upgrade *upgrade)
 {
-    return stale_ask(database, indexes_sql, from, to, err);
+    static char sql[sizeof indexes_sql + sizeof values_sql + TEXT_SIZE];
+    const struct label versions = label_of("(%u, %u)", upgrade->old_major, upgrade->places.major);
+
+    (void)text_print(sql, sizeof sql,
+                     "PREPARE indexes AS %s; PREPARE stored AS %s; EXECUTE indexes%s; EXECUTE stored%s", indexes_sql,
+                     values_sql, versions.text, versions.text);
+    return sql;
 }
 
 /* pg_upgrade leaves out an index that is invalid already. */
-static int stale_name_all(void *ctx, PGconn *database, struct err *err)
+int stale_take(struct stale *stale, PGconn *database, struct err *err)
 {
-    struct stale *stale = ctx;
-    const unsigned from = stale->upgrade->old_major;
-    const unsigned to = stale->upgrade->places.major;
-    AUTO_ROWS indexes = stale_list_indexes(database, from, to, err);
-    AUTO_ROWS values = indexes ? stale_ask(database, values_sql, from, to, err) : NULL;
+    AUTO_ROWS indexes = login_take_rows(database, REFUSED, err);
+    AUTO_ROWS values = indexes ? login_take_rows(database, REFUSED, err) : NULL;
 
     for (int i = 0; i < PQntuples(indexes); i++)
         if (value_is_true(indexes, i, STALE_IS_VALID))
@@ -104,26 +104,24 @@ static int stale_name_all(void *ctx, PGconn *database, struct err *err)
     return values ? 0 : -ERR_DB_QUERY;
 }
 
-int stale_judge(struct upgrade *upgrade, const struct local_login *old, bool tells, struct err *err)
+void stale_judge(struct upgrade *upgrade, const struct stale *stale)
 {
-    struct stale stale = { .upgrade = upgrade };
+    bool tells = upgrade->work->order.task == WORK_CHECK;
 
-    int failed = login_visit_databases(old, stale_name_all, &stale, err);
-    upgrade->has_stale_indexes = stale.indexes.text[0] || stale.unique.text[0];
-    if (tells && stale.indexes.text[0])
+    upgrade->has_stale_indexes = stale->indexes.text[0] || stale->unique.text[0];
+    if (tells && stale->indexes.text[0])
         work_note(upgrade->work,
                   "The new version computes these indexes differently. They are rebuilt afterwards, and queries do "
                   "without them until then: %s",
-                  stale.indexes.text);
-    if (tells && stale.unique.text[0])
+                  stale->indexes.text);
+    if (tells && stale->unique.text[0])
         work_note(upgrade->work,
                   "These unique indexes are rebuilt first. Until then, an ON CONFLICT clause that needs one of them "
                   "fails: %s",
-                  stale.unique.text);
+                  stale->unique.text);
     differences_tell(upgrade, LOSS_STORED_VALUES,
                      "stored values differ from what the new version computes, so searches can miss rows",
-                     &stale.values, "plan to compute them again afterwards");
-    return failed;
+                     &stale->values, "plan to compute them again afterwards");
 }
 
 /* Only the new catalog changes. The files of the tables are shared with the old data, and must stay as they are. */

@@ -54,6 +54,15 @@ def leftovers(cluster):
             for path in glob.glob(node.host.path(pattern)) + glob.glob(node.host.path(f".{pattern}"))]
 
 
+def check_parcels(nodes, kept):
+    """A parcel outlasts the switch only for a delayed standby, and then shares no file with the running server."""
+    for node in nodes:
+        parcels = glob.glob(node.host.path("*parcel")) + glob.glob(node.host.path("*scratch"))
+        catalog = os.path.join(node.data, node.value("SELECT pg_relation_filepath('pg_proc')", database="app"))
+        if len(parcels) != kept or os.stat(catalog).st_nlink != 1:
+            raise Failure(f"{node.name} has {parcels}, and {os.stat(catalog).st_nlink} names for {catalog}")
+
+
 def wait_nothing_left(cluster, new):
     def gone():
         if found := leftovers(cluster) + glob.glob(f"{cluster.place.directory}/*/volumes/space/PG_{new}_*"):
@@ -80,6 +89,7 @@ def upgrade_lived_in(stage, note, old, new, pooled=False, **shape):
             raise Failure(f"{trial.primary.name} should be the primary again, with its slot: {said}")
         if inodes != [inode(node) for node in cluster.data_nodes]:
             raise Failure("a node has a copy of a table, and not its own file")
+        check_parcels(cluster.data_nodes, kept=False)
         wait_for("statistics", lambda: primary.value(
             "SELECT last_analyze IS NOT NULL FROM pg_stat_user_tables WHERE relname = 'items'", database="app") == "t",
                  WAIT_S, 0.5)
@@ -238,6 +248,7 @@ def major_delayed(stage, note):
         cluster.primary().rmctl(*majors.words(18, "--force"), timeout_s=majors.UPGRADE_S)
         if majors.major_of(delayed) != 15:
             raise Failure("the delayed standby has given up its delay")
+        check_parcels(cluster.data_nodes[:2], kept=True)
         majors.take_over(cluster, 18)
         if inode(delayed) != before or delayed.value("SHOW recovery_min_apply_delay") != f"{DELAY_S}s":
             raise Failure("the delayed standby was cloned, or has lost its delay")

@@ -34,6 +34,15 @@ static int32_t find_source(const struct node_turn *turn)
     return cluster->primary.node_id;
 }
 
+/* COMMIT has decided which standbys are late, and none becomes so afterwards. */
+static bool has_late_member(const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].part.data == DATA_LATE)
+            return true;
+    return false;
+}
+
 /* What a restore to the end of the WAL must reach: all that was archived, and all that a node still has. */
 static struct past_branch find_present_branch(const struct node_turn *turn)
 {
@@ -68,6 +77,7 @@ static void order_fill(const struct node_turn *turn, struct work_key key, struct
         .wish = open ? change->wish : generation->wish,
         .maker = open && change->maker == turn->self->node_id,
         .all_compare = (open ? change->wish.kind : generation->wish.kind) == CHANGE_UPGRADE,
+        .none_late = key.task == WORK_SWITCH && !has_late_member(cluster),
         .seal = open ? change->seal : generation->seal,
         .made = open ? change->made : generation->made,
         .source = open ? change->maker : find_source(turn),
