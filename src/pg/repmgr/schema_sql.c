@@ -79,31 +79,46 @@ static void schema_sql_put_nodes(PGconn *connection, struct buf *sql, const stru
                                    " WHERE node_id NOT IN (SELECT node_id FROM repmgr.nodes);");
 }
 
-static void schema_sql_put_event(PGconn *connection, struct buf *sql, const struct pg_schema_event *event)
+static void schema_sql_put_event(PGconn *connection, struct buf *sql, const struct pg_schema_event *event, uint32_t no)
 {
-    buf_print(sql,
-              "INSERT INTO repmgr.events (node_id, event, successful, event_timestamp, details)"
-              " SELECT v.* FROM (VALUES (%" PRId64 ",",
-              (int64_t)event->node_id);
+    buf_print(sql, "%s(%" PRIu32 ",%" PRId32 ",", no > 0 ? "," : "", no, event->node_id);
     schema_sql_put_literal(connection, sql, event->event);
-    buf_print(sql, "%s%" PRId64 " * interval '1 microsecond',",
-              event->successful ? "::text,true,'epoch'::timestamptz + " : "::text,false,'epoch'::timestamptz + ",
-              (int64_t)event->at_us);
+    buf_print(sql, "::text,%s,'epoch'::timestamptz + %" PRId64 " * interval '1 microsecond',",
+              event->successful ? "true" : "false", event->at_us);
     schema_sql_put_or_null(connection, sql, event->details);
-    buf_add(sql, "::text)) AS v (node_id, event, successful, at, details) WHERE NOT EXISTS (SELECT FROM repmgr.events e"
-                 " WHERE e.node_id = v.node_id AND e.event = v.event AND e.event_timestamp BETWEEN v.at - interval '");
-    buf_print(sql, "%" PRId64 " microseconds' AND v.at + interval '%" PRId64 " microseconds');",
-              (int64_t)SCHEMA_SAME_US, (int64_t)SCHEMA_SAME_US);
+    buf_add(sql, "::text)");
+}
+
+/* The table has no index, and may have the events of many years. So it is read once for all of them. */
+static void schema_sql_put_events(PGconn *connection, struct buf *sql, const struct pg_schema *schema)
+{
+    buf_add(sql,
+            "BEGIN; SET LOCAL lock_timeout = '2s'; WITH v (no, node_id, event, successful, at, details) AS (VALUES ");
+    for (uint32_t i = 0; i < schema->event_count && i < SCHEMA_EVENTS_MAX; i++)
+        schema_sql_put_event(connection, sql, &schema->events[i], i);
+    buf_print(
+        sql,
+        "), known AS MATERIALIZED (SELECT -1 AS no, node_id, event, event_timestamp AS at FROM repmgr.events"
+        " WHERE event_timestamp BETWEEN (SELECT min(at) - interval '1s' FROM v) AND (SELECT max(at) + interval '1s'"
+        " FROM v) UNION ALL SELECT no, node_id, event, at FROM v)"
+        " INSERT INTO repmgr.events (node_id, event, successful, event_timestamp, details)"
+        " SELECT node_id, event, successful, at, details FROM v WHERE NOT EXISTS (SELECT FROM known AS k"
+        " WHERE k.no < v.no AND k.node_id = v.node_id AND k.event = v.event"
+        " AND k.at BETWEEN v.at - interval '%d microseconds' AND v.at + interval '%d microseconds')"
+        " ORDER BY no; COMMIT;",
+        SCHEMA_SAME_US, SCHEMA_SAME_US);
 }
 
 void schema_sql(PGconn *connection, const struct pg_schema *schema, struct buf *ret)
 {
+    /* Scripts find the primary in repmgr.nodes, so that is committed first. */
     buf_add(ret, "BEGIN; SET LOCAL lock_timeout = '2s';");
     schema_sql_put_nodes(connection, ret, schema);
-    for (uint32_t i = 0; i < schema->event_count && i < SCHEMA_EVENTS_MAX; i++)
-        schema_sql_put_event(connection, ret, &schema->events[i]);
+    buf_add(ret, "COMMIT;");
+    if (schema->event_count > 0)
+        schema_sql_put_events(connection, ret, schema);
     /* This table has no key. If it is another role's, and published, it must not hold up the others. */
-    buf_add(ret, "COMMIT; SET LOCAL lock_timeout = '2s'; INSERT INTO repmgr.voting_term (term) SELECT ");
+    buf_add(ret, "SET LOCAL lock_timeout = '2s'; INSERT INTO repmgr.voting_term (term) SELECT ");
     buf_print(ret,
               "%" PRId64
               " WHERE NOT EXISTS (SELECT FROM repmgr.voting_term); UPDATE repmgr.voting_term SET term = %" PRId64

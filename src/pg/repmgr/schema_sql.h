@@ -14,8 +14,8 @@ void schema_objects_question(struct buf *ret);
 /* Appends the statements that make them, by the answer; "" if all are there. */
 void schema_objects_sql(const PGresult *answer, struct buf *ret);
 
-/* Appends statements that set the rows of the tables. They are sent as one query, which is one transaction. Literals
- * are quoted by this connection. Nothing is written where the rows are as they should be. */
+/* Appends statements that set the rows of the tables. They are sent as one query, with a transaction for each table.
+ * Literals are quoted by this connection. Nothing is written where the rows are as they should be. */
 void schema_sql(PGconn *connection, const struct pg_schema *schema, struct buf *ret);
 
 /* Appends the statements that add the progress of the standbys to repmgr.monitoring_history. */

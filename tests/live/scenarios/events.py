@@ -7,6 +7,7 @@ import time
 from helpers.logs import WRITTEN_S, listed, wait_as_table
 from helpers.monitoring import as_agent, expect
 from place import send
+from session import Session
 from shell import Failure, wait_for, write_file
 from trial import scenario
 
@@ -85,3 +86,25 @@ def old_events(stage, note):
         raise Failure("the standby does not read its own table while the primary hangs")
     check_kept_only(witness.rmctl)
     send(primary.postmaster(), signal.SIGCONT)
+
+
+@scenario(durability=(), bare="it counts the scans of a table")
+def events_delay_no_nodes(stage, _note):
+    """repmgr.nodes changes while repmgr.events is locked, and a new primary reads that table once for many events"""
+    cluster = stage.new_cluster(data=2, witnesses=1)
+    cluster.found()
+    primary, standby, _ = cluster.nodes
+    with Session(primary, "repmgr") as holder:
+        holder.sql("BEGIN; LOCK repmgr.events")
+        for _ in range(8):
+            primary.rmctl("pause")
+            primary.rmctl("unpause")
+        primary.rmctl("member", "set", standby.name, "priority", "77")
+        wait_for("the priority in repmgr.nodes", lambda: primary.sql("SELECT 1 FROM repmgr.nodes WHERE priority = 77"), WRITTEN_S)
+    wait_as_table(primary, primary)
+    standby.sql("ALTER SYSTEM SET log_statement = 'all'")
+    standby.sql("SELECT pg_reload_conf()")
+    primary.rmctl("switchover")
+    rows = wait_as_table(standby, standby)
+    if not 0 < (scans := standby.host.count_in("INSERT INTO repmgr.events", "log", "postgresql.log")) < len(rows) / 2:
+        raise Failure(f"{scans} statements for {len(rows)} events")
