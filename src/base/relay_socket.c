@@ -6,13 +6,14 @@
 #include "base/path.h"
 
 #include <errno.h>
+#include <stdlib.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
 #include <unistd.h>
 
 struct call {
-    int32_t node_id;
+    int32_t node_id; /* negative: aside. A daemon that does not know that finds no such node */
     struct iovec part;
     struct msghdr message;
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(int))];
@@ -57,7 +58,7 @@ int relay_socket_listen(const char *runtime_directory, int32_t own_id, struct er
     return failed;
 }
 
-int relay_socket_take(int listener, int32_t *ret_node_id)
+int relay_socket_take(int listener, int32_t *ret_node_id, bool *ret_aside)
 {
     struct call call;
     int fd = -1;
@@ -67,7 +68,8 @@ int relay_socket_take(int listener, int32_t *ret_node_id)
     const struct cmsghdr *header = length >= 0 ? CMSG_FIRSTHDR(&call.message) : NULL;
     if (header && header->cmsg_type == SCM_RIGHTS && header->cmsg_len == CMSG_LEN(sizeof fd))
         memcpy(&fd, CMSG_DATA(header), sizeof fd);
-    *ret_node_id = length == sizeof call.node_id ? call.node_id : 0;
+    *ret_node_id = length == sizeof call.node_id && call.node_id != INT32_MIN ? abs(call.node_id) : 0;
+    *ret_aside = call.node_id < 0;
     return fd;
 }
 
@@ -96,4 +98,9 @@ int relay_socket_call(const char *runtime_directory, int32_t own_id, int32_t nod
         return ends[0];
     (void)close(ends[0]);
     return err_set(err, ERR_DAEMON, "could not reach raftmgrd at '%s': %s", path.text, strerror(number));
+}
+
+int relay_socket_call_aside(const char *runtime_directory, int32_t own_id, int32_t node_id, struct err *err)
+{
+    return relay_socket_call(runtime_directory, own_id, -node_id, err);
 }

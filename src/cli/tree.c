@@ -315,7 +315,7 @@ static const struct command debug_commands[] = {
 #define SWITCHOVER                                                                                                     \
     .args = "[NODE]", .args_max = 1,                                                                                   \
     .takes = OPTIONS(TAKES_CONFIG, OPTION_TO, OPTION_TO_LOCATION, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,            \
-                     OPTION_ACCEPT, OPTION_CONFIRM, OPTION_TIMEOUT),                                                   \
+                     OPTION_ACCEPT, OPTION_CONFIRM, OPTION_WARM_TIMEOUT, OPTION_TIMEOUT),                              \
     .run = run_switchover
 
 #define CHANGE(...)                                                                                                    \
@@ -423,7 +423,7 @@ static const struct command top_commands[] = {
       .args = "[NODE]",
       .args_max = 1,
       .takes = OPTIONS(TAKES_CONFIG, OPTION_ALL, OPTION_PENDING, OPTION_FORCE, OPTION_AT, OPTION_CANCEL, OPTION_DRY_RUN,
-                       OPTION_TIMEOUT),
+                       OPTION_WARM_TIMEOUT, OPTION_TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
           "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. Otherwise\n"

@@ -3,6 +3,7 @@
 #define RAFTMGR_CONTROL_SWITCHOVER_H
 
 #include "control/request.h"
+#include "core/host/warmth.h"
 #include "core/operate/conditions.h"
 
 /*
@@ -16,6 +17,18 @@ void switchover_tell_conditions(struct request *request, const struct conditions
 /* Tells the client what the switchover would change, although it is no reason to refuse it. */
 void switchover_warn(struct request *request, const struct sight *sight, const struct member *from,
                      const struct member *to);
+
+struct switchover_warmth {
+    struct warm_wait wait;
+    bool told;
+    bool waited; /* for so long that the checks are outdated */
+};
+
+/* switchover_warmth.c. True: the request waits for the target's cache, for at most limit_s. */
+bool switchover_awaits_warmth(struct request *request, struct switchover_warmth *warmth, int32_t to_id,
+                              int32_t limit_s);
+/* Tells a dry run that the switchover would wait. */
+void switchover_tell_warmth(struct request *request, const struct member *to);
 
 /* requests/switchover_losses.c. The losses that the argument or the cluster accepts. False: the request is refused. */
 bool switchover_read_accepted(struct request *request, const char *accept, uint32_t *ret_accepted);

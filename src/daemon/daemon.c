@@ -208,6 +208,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);
             marker_keeper_turn(daemon->manager, &daemon->settings);
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
+            warm_keeper_turn(&daemon->warm_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             const struct proxy_keeper *proxies = &daemon->proxy_keeper;
@@ -436,6 +437,9 @@ void daemon_connect(struct daemon *daemon)
                                                         .ring = &daemon->keys.ring,
                                                         .checks = &keys_checks };
     daemon->address_keeper = (struct address_keeper){ .settings = &daemon->settings, .manager = daemon->manager };
+    daemon->warm_keeper = (struct warm_keeper){
+        .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank, .pool.loop = &daemon->loop
+    };
     daemon->knocker =
         (struct knocker){ .pool.loop = &daemon->loop, .manager = daemon->manager, .crank = &daemon->crank };
     daemon->http_keeper =

@@ -36,6 +36,7 @@
 #include "daemon/keepers/publisher.h"
 #include "daemon/keepers/settings_keeper.h"
 #include "daemon/keepers/sharer.h"
+#include "daemon/keepers/warm_keeper.h"
 #include "daemon/keepers/work_keeper.h"
 #include "daemon/membership/addresses.h"
 #include "daemon/membership/admission.h"
@@ -119,6 +120,7 @@ struct daemon {
     struct history_keeper history_keeper;
     struct bridge_keeper bridge_keeper;
     struct proxy_keeper proxy_keeper;
+    struct warm_keeper warm_keeper;
     struct job_runner job_runner;
     struct work_keeper work_keeper;    /* not open on a witness */
     struct relays relays;              /* not open on a witness */

@@ -117,6 +117,7 @@ void daemon_close(struct daemon *daemon)
     daemon->hook = NULL;
     job_runner_close(&daemon->job_runner);
     work_keeper_close(&daemon->work_keeper);
+    warm_keeper_close(&daemon->warm_keeper);
     relays_close(&daemon->relays);
     post_promote_close(daemon->post_promote);
     daemon->post_promote = NULL;

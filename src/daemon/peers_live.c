@@ -67,7 +67,7 @@ static bool live_admit_peer(void *ctx, const struct net_hello *hello, char *ret_
     switch (answer.verdict) {
     case ADMIT_WELCOME:
         if (hello->kind == NET_RELAY)
-            return hello->doubt || relays_admit(&daemon->relays, hello->raft_id, ret_reason, size);
+            return hello->doubt || relays_admit(&daemon->relays, hello, ret_reason, size);
         if (!hello->doubt && !copies_admit(&daemon->copies, daemon->manager, hello, clock_boot_us(), ret_reason, size))
             return false;
         if (!hello->doubt && addresses_greeted(&daemon->addresses, hello))

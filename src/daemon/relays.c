@@ -9,6 +9,8 @@
 #include <signal.h>
 #include <unistd.h>
 
+#define SENDERS_BESIDE_MAX (MEMBERS_MAX / 2) /* lists of hot pages leave room for what a failover needs */
+
 static bool member_has_data(const struct member *member)
 {
     return member && member->kind == NODE_DATA && !member->being_removed;
@@ -20,14 +22,15 @@ static void relays_take_call(uv_poll_t *poll, int status, int events)
     const struct relays *relays = poll->data;
     const struct cluster *cluster = manager_known_cluster(relays->manager);
     int32_t node_id;
-    int fd = relay_socket_take(relays->listener, &node_id);
+    bool aside;
+    int fd = relay_socket_take(relays->listener, &node_id, &aside);
     const struct member *member = cluster_member(cluster, node_id);
 
     (void)status;
     (void)events;
     if (fd >= 0 && member_has_data(member) && node_id != relays->settings->node_id) {
         net_relay(relays->net, member->raft_id,
-                  addresses_find(relays->addresses, cluster->epoch, member->raft_id, member->address), fd);
+                  addresses_find(relays->addresses, cluster->epoch, member->raft_id, member->address), aside, fd);
     } else if (fd >= 0) {
         (void)send(fd, refusal, sizeof refusal - 1, MSG_NOSIGNAL | MSG_DONTWAIT);
         (void)close(fd);
@@ -93,16 +96,29 @@ static size_t relays_find_free(const struct relays *relays)
     return index;
 }
 
-bool relays_admit(const struct relays *relays, uint64_t raft_id, char *ret_reason, size_t size)
+static size_t relays_count_senders(const struct relays *relays)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < MEMBERS_MAX; i++)
+        count += relays->senders[i].data != NULL;
+    return count;
+}
+
+bool relays_admit(const struct relays *relays, const struct net_hello *hello, char *ret_reason, size_t size)
 {
     const char *reason = NULL;
 
     if (!relays->poll.data)
         reason = "it has no data, or its log has the event relay.failed";
-    else if (!member_has_data(cluster_member_by_raft(manager_snapshot(relays->manager).cluster, raft_id)))
+    else if (!member_has_data(cluster_member_by_raft(manager_snapshot(relays->manager).cluster, hello->raft_id)))
         reason = "it does not know the caller as a data node";
     else if (relays_find_free(relays) == MEMBERS_MAX)
         reason = "its earlier transfers do not end: check its disks";
+    else if (hello->aside && !relays->settings->keep_warm)
+        reason = "its keep_warm is off";
+    else if (hello->aside && relays_count_senders(relays) >= SENDERS_BESIDE_MAX)
+        reason = "it is busy with other transfers";
     if (reason)
         (void)text_copy(ret_reason, size, reason);
     return !reason;

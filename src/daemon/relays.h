@@ -29,7 +29,7 @@ void relays_open(struct relays *relays, uv_loop_t *loop);
 void relays_close(struct relays *relays);
 
 /* A member asks for a stream. False: it gets none, and ret_reason says why. */
-bool relays_admit(const struct relays *relays, uint64_t raft_id, char *ret_reason, size_t size);
+bool relays_admit(const struct relays *relays, const struct net_hello *hello, char *ret_reason, size_t size);
 /* Takes the stream of a member that was admitted. */
 void relays_serve(struct relays *relays, int fd);
 

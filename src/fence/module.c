@@ -7,6 +7,7 @@
  * subscriber.c tells a publisher only of rows that the standbys have, and sequence.c does so for a sequence's values.
  * slots.c makes logical slots survive a failover, and copies.c keeps their copies from stopping a standby.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
+ * buffers.c lists the pages in shared buffers.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
  * start by hand and single-user mode know nothing of it. Only "pg_ctl restart" repeats that command line.
@@ -172,6 +173,7 @@ void _PG_init(void)
     fence_copies_begin();
     fence_standby_begin();
     fence_errors_begin();
+    fence_buffers_begin();
     fence_port_begin(runtime_directory);
     ereport(LOG, (errmsg("raftmgr's fence is active")));
 }

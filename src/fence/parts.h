@@ -111,6 +111,10 @@ const char *fence_output_closure(void);
 
 void fence_admission_begin(void);
 
+/* --- buffers.c --- */
+
+void fence_buffers_begin(void);
+
 /* --- errors.c --- */
 
 void fence_errors_begin(void);

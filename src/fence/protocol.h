@@ -3,6 +3,7 @@
 #define RAFTMGR_FENCE_PROTOCOL_H
 
 #include <stdbool.h>
+#include <stdint.h>
 #include <string.h>
 
 /* The file of the module is this, the major version of PostgreSQL, and ".so". */
@@ -85,6 +86,20 @@ static inline bool fence_local_slots_are_valid(const char *list)
 #define FENCE_ERRORS_REVISION 2
 #define FENCE_ERRORS_QUIET_S 300
 #define FENCE_ERROR_ROWS 32
+
+/*
+ * The pages in FENCE_BUFFERS_AT_ONCE shared buffers, from the one that the session has set: the bytes of a struct for
+ * each, in hex. Behind the last buffer it is FENCE_BUFFERS_END. Modules of 0.9.0 and earlier lack these settings.
+ */
+#define FENCE_BUFFERS_SETTING "raftmgr.buffers"
+#define FENCE_BUFFERS_FROM_SETTING "raftmgr.buffers_from"
+#define FENCE_BUFFERS_AT_ONCE 16384
+#define FENCE_BUFFERS_END "end"
+
+struct fence_buffer {
+    uint32_t space, database, relation, block;
+    uint16_t fork, usage;
+};
 
 /* "pid address name" of a replication connection that was refused in the last seconds, or nothing. */
 #define FENCE_REFUSED_SETTING "raftmgr.refused_standby"

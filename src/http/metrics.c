@@ -138,6 +138,15 @@ static void metrics_put_synchronous(const struct metrics *metrics, const struct 
                           overview->members[i].member->name, overview->members[i].synchronous);
 }
 
+static void metrics_put_warmth(const struct metrics *metrics, const struct overview *overview)
+{
+    for (const struct overview_candidate *row = overview->candidates;
+         row < overview->candidates + overview->candidate_count; row++)
+        if (row->rank == 1 && row->warm_percent != NOT_KNOWN)
+            metrics_put_ms(metrics, "raftmgr_next_primary_warm_ratio", row->warm_percent * 10,
+                           "Share of the primary's hot pages that the next primary has in memory.");
+}
+
 static void metrics_put_drained(const struct metrics *metrics, const struct cluster *cluster)
 {
     static const char name[] = "raftmgr_noloadbalance";
@@ -234,6 +243,7 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put(metrics, "raftmgr_raft_term", (int64_t)overview->raft.term, "Term of the Raft group.");
     metrics_put_synchronous(metrics, overview);
     metrics_put_drained(metrics, overview->cluster);
+    metrics_put_warmth(metrics, overview);
     metrics_put_silences(metrics, overview);
     metrics_put_last_failover(metrics, overview->cluster);
     metrics_put(metrics, "raftmgr_wal_archiving", overview_archives(overview),

@@ -99,6 +99,9 @@ struct manager {
     struct value_check check;
     struct common_report common;
     struct password_report password;
+    struct warm_report warm;
+    int32_t warm_target; /* a switchover waits for its cache, until then: */
+    int64_t warm_until_us;
     struct attempt attempts[ATTEMPTS_MAX];
     int64_t mark_at_us; /* when a mark that could not be saved is tried again */
     bool split_told;

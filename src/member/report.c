@@ -14,6 +14,7 @@
 #include "core/operate/running_work.h"
 #include "core/operate/survivor.h"
 #include "core/trust/untrusted.h"
+#include "member/warmth.h"
 
 const struct cluster *manager_known_cluster(const struct manager *manager)
 {
@@ -471,6 +472,7 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report->check = manager->check;
     report->common = manager->common;
     report->password = manager->password;
+    report->warm = manager_warm_report(manager, now_us);
     report->daemon_pid = manager->config.daemon_pid;
     report->trials_wanted = manager->upstreams.wanted;
     report->trials_done = manager->upstreams.done;

@@ -101,7 +101,7 @@ void conn_displace(struct conn *conn)
     for (struct conn *old = conn->net->conns; old; old = next) {
         next = old->next;
         if (old != conn && old->inbound && old->phase == CONN_UP && old->kind == conn->kind &&
-            old->peer_id == conn->peer_id)
+            old->hello.aside == conn->hello.aside && old->peer_id == conn->peer_id)
             conn_close(old, ERR_STALE, "the member has made a new connection");
     }
 }

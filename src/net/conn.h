@@ -54,7 +54,7 @@ struct conn {
     enum net_kind kind;
     uint64_t peer_id;       /* the member that we dialled, or the id in its hello */
     uint64_t source;        /* inbound: stands for the host that it comes from */
-    struct net_hello hello; /* inbound: the hello of the other side */
+    struct net_hello hello; /* inbound: the hello of the other side; otherwise only `aside` */
     struct key_proof proof;
     struct watch *watch; /* the socket; NULL while there is none */
     SSL *ssl;

@@ -132,6 +132,7 @@ static void dial_send_hello(struct conn *conn)
     AUTO(buf) frame = { .max = PROOF_BYTES_MAX + HELLO_BYTES_MAX };
 
     hello.kind = conn->kind;
+    hello.aside = conn->hello.aside;
     hello.apart = hello.apart && conn->kind != NET_REQUEST;
     proof_append(conn, true, &frame);
     hello_encode(&frame, &hello, dial->wanted_id);

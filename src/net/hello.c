@@ -3,12 +3,13 @@
 
 #define HELLO_MAGIC 0x4c4c4548u /* "HELL" as bytes, read little endian: the O is in the answer */
 #define ANSWER_MAGIC 0x4f4c4c45u
+#define KIND_ASIDE 0x80U
 
 void hello_encode(struct buf *buf, const struct net_hello *hello, uint64_t wanted_id)
 {
     buf_put_u32(buf, HELLO_MAGIC);
     buf_put_u16(buf, hello->apart ? HELLO_VERSION_APART : HELLO_VERSION);
-    buf_put_u8(buf, (uint8_t)hello->kind);
+    buf_put_u8(buf, (uint8_t)(hello->kind | (hello->aside ? KIND_ASIDE : 0)));
     buf_put_u64(buf, hello->cluster_id);
     buf_put_u32(buf, hello->epoch);
     buf_put_u64(buf, hello->raft_id);
@@ -33,6 +34,8 @@ int hello_decode(struct net_hello *ret_hello, uint64_t *ret_wanted_id, const uin
                        HELLO_VERSION_APART, version);
     hello.apart = version == HELLO_VERSION_APART;
     uint8_t kind = cursor_u8(&cursor);
+    hello.aside = kind == (NET_RELAY | KIND_ASIDE);
+    kind = hello.aside ? NET_RELAY : kind;
     hello.cluster_id = cursor_u64(&cursor);
     hello.epoch = cursor_u32(&cursor);
     hello.raft_id = cursor_u64(&cursor);

@@ -34,6 +34,7 @@ struct net_hello { /* the identity that a dialler sends */
     uint64_t start_no;
     char address[NET_ADDRESS_MAX];
     bool apart; /* net_keep_apart() */
+    bool aside; /* net_relay() */
     /* Not sent. For admit() and expels(): */
     const char *doubt; /* why believes() has refused the dialler; NULL: it has not */
     const struct key_proof *proof;
@@ -165,9 +166,10 @@ void net_dial_raft(struct net *net, uint64_t raft_id, const char *address, void 
 /*
  * Copies bytes between fd, a stream socket that this call takes, and the member raft_id, until one side closes. Each
  * side may stop reading for any time, and then holds the other one up. Before all bytes fd gets one line: an empty one,
- * or why the member was not reached. A new relay to a member ends the earlier one.
+ * or why the member was not reached. A new relay to a member ends the earlier one. One that is `aside` ends only its
+ * like, and causes no relay_ended(); releases up to 0.9.0 refuse it.
  */
-void net_relay(struct net *net, uint64_t raft_id, const char *address, int fd);
+void net_relay(struct net *net, uint64_t raft_id, const char *address, bool aside, int fd);
 
 /*
  * Sends one request and waits for its reply. done is called exactly once, later, within timeout_ms: status 0 and the

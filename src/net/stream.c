@@ -137,9 +137,9 @@ static void stream_free(struct conn *conn)
     const struct net_callbacks *callbacks = &conn->net->callbacks;
     struct stream *stream = conn->owner;
 
-    if (conn->kind == NET_RELAY && stream->up)
+    if (conn->kind == NET_RELAY && stream->up && !conn->hello.aside)
         callbacks->relay_ended(callbacks->ctx, conn->peer_id, stream->sent_bytes, stream->received_bytes);
-    else if (conn->kind == NET_RELAY && stream->inner)
+    else if (conn->kind == NET_RELAY && !stream->up && stream->inner)
         stream_tell(stream->inner->fd, conn->why.text[0] ? conn->why.text : "the connection has ended");
     if (stream->done)
         stream->done(stream->ctx, -1);
@@ -214,15 +214,17 @@ static void relay_dialled(struct conn *conn)
     stream_update_inner(stream);
 }
 
-void net_relay(struct net *net, uint64_t raft_id, const char *address, int fd)
+void net_relay(struct net *net, uint64_t raft_id, const char *address, bool aside, int fd)
 {
     struct stream *stream = stream_new();
 
     stream->inner = watch_new(net, fd, inner_ready, stream);
-    if (stream->inner)
-        stream->conn = dial(net, NET_RELAY, raft_id, address, &ops, relay_dialled, stream);
-    else
+    if (!stream->inner) {
         free(stream);
+        return;
+    }
+    stream->conn = dial(net, NET_RELAY, raft_id, address, &ops, relay_dialled, stream);
+    stream->conn->hello.aside = aside;
 }
 
 void stream_accepted(struct conn *conn)

@@ -122,8 +122,10 @@ struct overview_operation {
 /* A member with data, if the primary were lost now. */
 struct overview_candidate {
     int32_t node_id;
-    int64_t rank;    /* 1: the next primary; 0: it cannot be elected */
-    const char *why; /* it cannot be elected */
+    int64_t rank;      /* 1: the next primary; 0: it cannot be elected */
+    const char *why;   /* it cannot be elected */
+    const char *cache; /* warmth_state_name() */
+    int64_t warm_percent;
 };
 
 struct overview_keys {

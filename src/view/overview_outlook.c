@@ -5,6 +5,8 @@
  */
 #include "view/parts.h"
 
+#include "core/host/warmth.h"
+
 #include "base/shell.h"
 #include "base/text.h"
 #include "view/change.h"
@@ -332,6 +334,9 @@ void overview_add_candidates(struct overview *overview, const struct leader_plan
     for (uint32_t i = 0; i < overview->candidate_count; i++) {
         struct overview_candidate *row = &overview->candidates[i];
         const struct member *member = cluster_member(cluster, row->node_id);
+        const struct report *report = row->why ? NULL : assessment_report(&plan->members, row->node_id);
+        row->cache = report ? warmth_state_name(report->warm.state) : NULL;
+        row->warm_percent = report && warm_is_measured(report->warm.state) ? report->warm.percent : NOT_KNOWN;
         row->rank = row->why ? 0 : 1;
         for (uint32_t j = 0; j < overview->candidate_count && !row->why; j++)
             row->rank +=

@@ -6,6 +6,7 @@
 #include "core/log/compatibility.h"
 #include "core/messages/control_protocol.h"
 #include "core/operate/pending.h"
+#include "view/candidates_json.h"
 #include "view/change.h"
 #include "view/client_errors_json.h"
 #include "view/copies_json.h"
@@ -333,20 +334,6 @@ static json_t *json_removed(const struct cluster *cluster)
     return ids;
 }
 
-static json_t *json_candidates(const struct overview *overview)
-{
-    json_t *list = json_array();
-
-    for (uint32_t i = 0; i < overview->candidate_count; i++) {
-        json_t *part = json_object();
-        json_put_number(part, "node_id", overview->candidates[i].node_id);
-        json_put_number(part, "rank", overview->candidates[i].rank);
-        json_put_text(part, "why", overview->candidates[i].why);
-        (void)json_array_append_new(list, part);
-    }
-    return list;
-}
-
 static json_t *json_lost_slots(const struct lost_slots *lost)
 {
     json_t *list = json_array();
@@ -590,7 +577,7 @@ json_t *status_json(const struct status_facts *facts)
     json_put(status, "drill", founded ? change_json_drill(overview.cluster, facts->wall_us) : NULL);
     json_put(status, "proxies", proxy_json(facts));
     json_put(status, "copies", copies_json(&overview));
-    json_put(status, "candidates", json_candidates(&overview));
+    json_put(status, "candidates", candidates_json(&overview));
     json_put(status, "survivable", overview.takes_part || overview.survives_why[0] ? json_survivable(&overview) : NULL);
     json_put(status, "logical_slots", json_logical_slots(overview.cluster, &overview.logical_slots));
     json_put(status, "silence", overview.takes_part && !follows ? json_silence(&overview) : NULL);

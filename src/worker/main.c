@@ -2,12 +2,14 @@
 #include "pg/connections/known_servers.h"
 #include "worker/archive_get.h"
 #include "worker/source/source.h"
+#include "worker/warm/warm.h"
 #include "worker/work.h"
 
 #include "base/file.h"
 #include "base/no_core.h"
 #include "base/our_file.h"
 #include "pg/files/restore_filter.h"
+#include "pg/files/warm_order.h"
 #include "pg/node_config.h"
 #include "worker/kept.h"
 #include "worker/rejoin.h"
@@ -87,7 +89,7 @@ static int main_run_task(struct work *work, struct err *err)
 {
     int failed = main_read_settings(work, err);
 
-    if (!failed && !file_exists(work->home.text))
+    if (!failed && work->order.task != WORK_SEND && !file_exists(work->home.text))
         failed = file_make_directory(work->home.text, 0700, err);
     if (!failed && work->order.task != WORK_SEND)
         failed = main_take_lock(work, err);
@@ -144,7 +146,7 @@ static void main_put_line(void *ctx, const char *word)
 static bool main_is_internal(const char *option)
 {
     return strcmp(option, REJOIN_OPTION) == 0 || strcmp(option, SOURCE_OPTION) == 0 ||
-           strcmp(option, SAVED_WAL_OPTION) == 0;
+           strcmp(option, SAVED_WAL_OPTION) == 0 || strcmp(option, WARM_OPTION) == 0;
 }
 
 int main(int argc, char **argv)
@@ -175,6 +177,8 @@ int main(int argc, char **argv)
     (void)prctl(PR_SET_PDEATHSIG, SIGTERM);
     if (argc == 2 && strcmp(argv[1], SOURCE_OPTION) == 0)
         return source_main();
+    if (argc == 2 && strcmp(argv[1], WARM_OPTION) == 0)
+        return warm_main();
     if (argc == 3 && strcmp(argv[1], REJOIN_OPTION) == 0)
         return main_rejoin();
     (void)signal(SIGPIPE, SIG_IGN);

@@ -233,19 +233,11 @@ static int fetch_call_locally(const struct work *work, pid_t *ret_pid, struct er
     return ends[0];
 }
 
-/* Reads the line of net_relay(), and sends the request. */
 static int fetch_ask(int fd, uint64_t id, uint64_t arrived, struct err *err)
 {
     AUTO(buf) request = { .max = PARCEL_REQUEST_BYTES };
-    char line[ERR_TEXT_MAX];
-    size_t length = 0;
-    int failed;
+    const int failed = parcel_stream_await_relay(fd, err);
 
-    while ((failed = parcel_stream_read(fd, &line[length], 1, err)) == 0 && line[length] != '\n' &&
-           length < sizeof line - 1)
-        length++;
-    if (length > 0)
-        return err_set(err, ERR_UNKNOWN, "%.*s", (int)length, line);
     buf_put_u32(&request, PARCEL_MAGIC);
     buf_put_u64(&request, id);
     buf_put_u64(&request, arrived);

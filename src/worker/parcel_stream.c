@@ -85,6 +85,18 @@ int parcel_stream_read(int fd, void *ret_bytes, size_t length, struct err *err)
     return 0;
 }
 
+int parcel_stream_await_relay(int fd, struct err *err)
+{
+    char line[ERR_TEXT_MAX];
+    size_t length = 0;
+    int failed;
+
+    while ((failed = parcel_stream_read(fd, &line[length], 1, err)) == 0 && line[length] != '\n' &&
+           length < sizeof line - 1)
+        length++;
+    return length > 0 ? err_set(err, ERR_UNKNOWN, "%.*s", (int)length, line) : failed;
+}
+
 /* Sends what a call of the packer has left in `packed`. */
 static int stream_send(const struct parcel_stream *stream, size_t result, struct err *err)
 {

@@ -41,6 +41,8 @@ void parcel_stream_release(struct parcel_stream *stream);
 /* Exactly so many bytes, outside the frame. ERR_UNKNOWN: the stream has broken, here and below. */
 int parcel_stream_write(int fd, const void *bytes, size_t length, struct err *err);
 int parcel_stream_read(int fd, void *ret_bytes, size_t length, struct err *err);
+/* Reads the line of net_relay(). The error is why the other node was not reached. */
+int parcel_stream_await_relay(int fd, struct err *err);
 
 /* END and FAILED end the frame. */
 int parcel_stream_put(struct parcel_stream *stream, enum parcel_record kind, const void *bytes, size_t length,

@@ -1,8 +1,9 @@
-/* send.c - the task SEND: answers another node on standard input, with a parcel or with the tail of this node's WAL. */
+/* send.c - the task SEND: answers another node on standard input, with a parcel, a tail of WAL, or the hot pages. */
 #include "pg/files/wal.h"
 #include "pg/files/wal_tail.h"
 #include "worker/parcel.h"
 #include "worker/parcel_stream.h"
+#include "worker/warm/warm.h"
 
 #include <sys/socket.h>
 #include <unistd.h>
@@ -54,5 +55,8 @@ int send_answer(struct work *work, struct err *err)
 
     parcel_stream_limit_silence(STDIN_FILENO);
     (void)recv(STDIN_FILENO, bytes, sizeof bytes, MSG_PEEK | MSG_WAITALL);
-    return cursor_u32(&magic) == TAIL_MAGIC ? send_tail(work, err) : parcel_serve(work->home.text, STDIN_FILENO, err);
+    const uint32_t asked = cursor_u32(&magic);
+    if (asked == WARM_MAGIC)
+        return warm_serve(&work->config, STDIN_FILENO, err);
+    return asked == TAIL_MAGIC ? send_tail(work, err) : parcel_serve(work->home.text, STDIN_FILENO, err);
 }

@@ -170,7 +170,7 @@ static void ask_for_files(const char *address)
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair) < 0 ||
         uv_poll_init(&loop, &poll, pair[0]) < 0)
         abort();
-    net_relay(net, 0, address, pair[1]);
+    net_relay(net, 0, address, false, pair[1]);
     (void)uv_poll_start(&poll, UV_READABLE, read_relay);
 }
 

@@ -204,12 +204,12 @@ static void raft_stream_carries_bytes(void)
 }
 
 /* Returns the local end, once its first line is in ret_line. */
-static int begin_relay(struct node *from, const struct node *to, char ret_line[NET_REASON_MAX])
+static int begin_relay(struct node *from, const struct node *to, bool aside, char ret_line[NET_REASON_MAX])
 {
     int ends[2];
 
     CU_ASSERT_EQUAL_FATAL(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends), 0);
-    net_relay(from->net, 2, to->address, ends[1]);
+    net_relay(from->net, 2, to->address, aside, ends[1]);
     memset(ret_line, 0, NET_REASON_MAX);
     RUN_UNTIL(read(ends[0], ret_line, NET_REASON_MAX - 1) > 0);
     return ends[0];
@@ -224,11 +224,11 @@ static void relay_loses_no_byte(void)
 
     two_nodes(&first, &second);
     second.refuse_all = true;
-    int fd = begin_relay(&first, &second, line);
+    int fd = begin_relay(&first, &second, false, line);
     CU_ASSERT_STRING_EQUAL(line, "cluster 7 is not for you\n");
     (void)close(fd);
     second.refuse_all = false;
-    fd = begin_relay(&first, &second, line);
+    fd = begin_relay(&first, &second, false, line);
     CU_ASSERT_STRING_EQUAL(line, "\n");
     CU_ASSERT_EQUAL(second.last_from.kind, NET_RELAY);
     /* The receiver does not read, and the sender closes while all buffers are full. */
@@ -245,6 +245,27 @@ static void relay_loses_no_byte(void)
     RUN_UNTIL(read(fd, line, 1) == 0);
     CU_ASSERT_EQUAL(second.relayed_bytes, sent);
     (void)close(fd);
+    end_two_nodes(&first, &second);
+}
+
+static void relay_aside_ends_no_other(void)
+{
+    struct node first, second;
+    char line[NET_REASON_MAX];
+
+    two_nodes(&first, &second);
+    const int fd = begin_relay(&first, &second, false, line);
+    const int sender = dup(second.stream_fd);
+    const int aside = begin_relay(&first, &second, true, line);
+    CU_ASSERT(second.last_from.kind == NET_RELAY && second.last_from.aside);
+    const int next = begin_relay(&first, &second, true, line);
+    RUN_UNTIL(read(aside, line, 1) == 0);
+    CU_ASSERT_EQUAL(send(sender, "tail", 4, MSG_NOSIGNAL), 4);
+    RUN_UNTIL(read(fd, line, sizeof line) == 4);
+    (void)close(fd);
+    (void)close(sender);
+    (void)close(aside);
+    (void)close(next);
     end_two_nodes(&first, &second);
 }
 
@@ -364,6 +385,7 @@ static const struct unit_test tests[] = {
     { "requests that fail say why, once", requests_fail_in_words },
     { "a raft stream carries bytes with back-pressure", raft_stream_carries_bytes },
     { "a relay holds its sender up, loses no byte at its end, and tells a refusal", relay_loses_no_byte },
+    { "a relay that is aside ends only its like", relay_aside_ends_no_other },
     { "a raft dial that fails answers once", raft_dial_fails_once },
 };
 

@@ -191,7 +191,7 @@ static size_t relay_once(int listener, size_t limit)
     int32_t node_id = 0;
     size_t passed = 0;
     int ends[2];
-    int fd = poll(&call, 1, 8000) == 1 ? relay_socket_take(listener, &node_id) : -1;
+    int fd = poll(&call, 1, 8000) == 1 ? relay_socket_take(listener, &node_id, &(bool){ false }) : -1;
 
     if (fd < 0 || node_id != 2 || socketpair(AF_UNIX, SOCK_STREAM, 0, ends) < 0)
         _exit(1);

@@ -90,6 +90,7 @@ static int node_service_release(struct cli *cli, struct err *err)
     if (failed)
         return failed;
     if (!await_status(cli, 0, is_other_primary, NULL)) {
+        cli->options.given[OPTION_WARM_TIMEOUT] = true; /* 0: a host that stops does not wait for a cache */
         failed = run_switchover(cli, err);
         if (failed)
             (void)text_copy(cli->hint, sizeof cli->hint,

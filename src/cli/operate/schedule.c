@@ -80,6 +80,8 @@ int schedule_command(struct cli *cli, const char *work, const char *node_name, i
     json_auto_t *result = NULL;
     int failed = options->at ? schedule_read_time(options, at, err) : 0;
 
+    if (!failed && options->given[OPTION_WARM_TIMEOUT])
+        return err_set(err, ERR_USAGE, "a schedule cannot keep --warm-timeout: its --timeout also limits that wait");
     if (!failed && !options->cancel)
         failed = schedule_try_now(cli, now, err);
     if (failed)

@@ -36,6 +36,9 @@ static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    (void)json_object_set_new(
+        arguments, "warm_timeout_s",
+        json_integer(options->given[OPTION_WARM_TIMEOUT] ? options->warm_timeout_s : options->timeout_s));
     int failed =
         control_command(cli, "switchover", arguments, options->timeout_s * 1000 + CONTROL_WAIT_EXTRA_MS, &result, err);
     if (options->dry_run && (failed == -(int)ERR_REFUSED || failed == -(int)ERR_NOT_FOUND))

@@ -439,6 +439,10 @@ static void print_candidates(const struct status *status, const struct page *pag
     for (size_t i = 0; i < count; i++) {
         const struct status_candidate *one = &status->candidates.at[i];
         int64_t id = one->node_id;
+        if (one->rank == 1 && one->has_warm_percent)
+            page_put(page, PAGE_PLAIN, "  cache of ", "%s: %" PRId64 "%% of the primary's hot pages%s",
+                     status_node_name(status, id).text, one->warm_percent,
+                     strcmp(one->cache, "memory_full") == 0 ? "; no more fit into its memory" : "");
         if (!one->rank && id != working)
             page_put(page, PAGE_PLAIN, "  not ", "%s: %s", status_node_name(status, id).text, one->why);
     }

@@ -23,7 +23,14 @@
 #define LOSSY_FOLLOW_US 10000000 /* for an old primary that loses packets, until it streams */
 #define HELD_UP_US 5000000       /* a daemon without a turn for so long has missed the stages of the outage */
 
-enum switchover_step { SWITCHOVER_TRY, SWITCHOVER_CHECK, SWITCHOVER_PROPOSE, SWITCHOVER_RUN, SWITCHOVER_FOLLOW };
+enum switchover_step {
+    SWITCHOVER_TRY,
+    SWITCHOVER_CHECK,
+    SWITCHOVER_WARM,
+    SWITCHOVER_PROPOSE,
+    SWITCHOVER_RUN,
+    SWITCHOVER_FOLLOW
+};
 enum switchover_shown { SHOWN_NOTHING, SHOWN_OPEN, SHOWN_ELECTED };
 
 struct switchover {
@@ -39,6 +46,8 @@ struct switchover {
     uint64_t trials; /* the round of trial connections that it has asked for */
     int64_t trials_until_us;
     bool awaited; /* the copies of slots, or a lossy link */
+    int32_t warm_timeout_s;
+    struct switchover_warmth warmth;
     int32_t from_id, to_id;
     struct token token;    /* the cluster's token before the switchover */
     uint64_t record_count; /* the records of that time: later ones tell what became of the switchover */
@@ -54,10 +63,15 @@ struct switchover {
 };
 
 static const struct argument switchover_arguments[] = {
-    { ARGUMENT(switchover, to, TEXT) },         { ARGUMENT(switchover, to_location, TEXT) },
-    { ARGUMENT(switchover, dry_run, FLAG) },    { ARGUMENT(switchover, hurry, FLAG) },
-    { ARGUMENT(switchover, ends_pause, FLAG) }, { ARGUMENT(switchover, accept, TEXT) },
-    { ARGUMENT(switchover, confirm, TEXT) },    { .name = NULL },
+    { ARGUMENT(switchover, to, TEXT) },
+    { ARGUMENT(switchover, to_location, TEXT) },
+    { ARGUMENT(switchover, dry_run, FLAG) },
+    { ARGUMENT(switchover, hurry, FLAG) },
+    { ARGUMENT(switchover, ends_pause, FLAG) },
+    { ARGUMENT(switchover, accept, TEXT) },
+    { ARGUMENT(switchover, confirm, TEXT) },
+    { ARGUMENT(switchover, warm_timeout_s, NUMBER) },
+    { .name = NULL },
 };
 
 /* -- checks ------------------------------------------------------------------------------------------------------- */
@@ -119,6 +133,8 @@ static const struct member *switchover_find_target(struct request *request)
 {
     const struct switchover *switchover = request->task;
 
+    if (switchover->to_id != 0) /* it has warmed its cache */
+        return cluster_member(manager_snapshot(request->control->manager).cluster, switchover->to_id);
     if (!switchover->to[0])
         return switchover_find_next(request);
     const struct member *target = request_find_node(request, switchover->to);
@@ -280,10 +296,29 @@ static void switchover_check(struct request *request)
     switchover->to_id = to->node_id;
     switchover->token = cluster->token;
     switchover->record_count = cluster->record_count;
-    switchover->step = SWITCHOVER_PROPOSE;
+    switchover->step = SWITCHOVER_WARM;
+    if (switchover->dry_run && switchover->warm_timeout_s > 0)
+        switchover_tell_warmth(request, to);
     if (switchover->dry_run)
         request_answer(request, json_pack("{s:o, s:o}", "from", request_node_json(request, switchover->from_id), "to",
                                           request_node_json(request, switchover->to_id)));
+}
+
+/* After a wait for the target's cache, all is checked again. Under a new token the proposal is refused instead. */
+static void switchover_warm(struct request *request)
+{
+    struct switchover *switchover = request->task;
+    const struct cluster *cluster = manager_snapshot(request->control->manager).cluster;
+    const bool same = token_is(cluster->token, switchover->token) && cluster->operation.kind == OPERATION_NONE;
+
+    if (same && switchover_awaits_warmth(request, &switchover->warmth, switchover->to_id, switchover->warm_timeout_s))
+        return;
+    switchover->step = same && switchover->warmth.waited ? SWITCHOVER_TRY : SWITCHOVER_PROPOSE;
+    switchover->trials_until_us = 0;
+    switchover->warm_timeout_s = 0;
+    switchover->warmth = (struct switchover_warmth){ 0 };
+    if (switchover->step == SWITCHOVER_TRY)
+        request->control->wake(request->control->ctx);
 }
 
 /* The first record of this event since the checks, under the same token; NULL: there is none. */
@@ -455,6 +490,8 @@ static void switchover_step(struct request *request)
         switchover_try(request);
     if (switchover->step == SWITCHOVER_CHECK)
         switchover_check(request);
+    if (request->open && switchover->step == SWITCHOVER_WARM)
+        switchover_warm(request);
     if (request->open && switchover->step == SWITCHOVER_PROPOSE)
         switchover_propose(request);
     if (request->open && switchover->step == SWITCHOVER_RUN)

@@ -5,6 +5,16 @@
 #define LINK_SHIFT 16
 #define REACHED_BITS ((1U << LINK_SHIFT) - 1)
 
+#define WARM_SHIFT 8
+#define COMMON_BITS ((1U << WARM_SHIFT) - 1)
+#define WARM_PERCENT_SHIFT 3
+#define WARM_PERCENT_BITS 0x7fU
+#define WARM_AWAITS_SHIFT 10
+#define WARM_AWAITS_BITS 0x1fU
+#define WARM_BUSY_BIT (1U << 15)
+#define WARM_HURRIED_BIT (1U << 16)
+
+_Static_assert(COMMON_COUNT <= WARM_SHIFT && MEMBERS_MAX <= WARM_AWAITS_BITS, "the state of the cache needs its bits");
 _Static_assert(MEMBERS_MAX <= LINK_SHIFT, "a row of the reach needs a bit for each member");
 _Static_assert(2 * sizeof(struct report) <= REPORT_BYTES_MAX && COMMAND_BYTES_MAX + 64 <= MESSAGE_BYTES_MAX,
                "every message must fit");
@@ -255,10 +265,33 @@ static void walk_service(struct walk *walk, struct service_report *service)
     walk_bool(walk, &service->repairs);
 }
 
+/* The state of the cache uses bits of these two words that stand for no setting, and that earlier releases ignore. */
+static void walk_common_and_warm(struct walk *walk, struct common_report *common, struct warm_report *warm)
+{
+    const uint32_t bits = (uint32_t)warm->state | warm->percent << WARM_PERCENT_SHIFT |
+                          warm->awaits << WARM_AWAITS_SHIFT | (warm->busy ? WARM_BUSY_BIT : 0) |
+                          (warm->hurried ? WARM_HURRIED_BIT : 0);
+    uint32_t first = (common->named & COMMON_BITS) | bits << WARM_SHIFT;
+    uint32_t second = (common->with_value & COMMON_BITS) | warm->due_mb << WARM_SHIFT;
+
+    walk_u32(walk, &first);
+    walk_u32(walk, &second);
+    if (walk->to)
+        return;
+    common->named = first & COMMON_BITS;
+    common->with_value = second & COMMON_BITS;
+    first >>= WARM_SHIFT;
+    warm->state = (enum warm_state)(first & WARM_DONE);
+    warm->percent = first >> WARM_PERCENT_SHIFT & WARM_PERCENT_BITS;
+    warm->awaits = first >> WARM_AWAITS_SHIFT & WARM_AWAITS_BITS;
+    warm->busy = (first & WARM_BUSY_BIT) != 0;
+    warm->hurried = (first & WARM_HURRIED_BIT) != 0;
+    warm->due_mb = second >> WARM_SHIFT;
+}
+
 static void walk_kept_settings(struct walk *walk, struct report *report)
 {
-    walk_u32(walk, &report->common.named);
-    walk_u32(walk, &report->common.with_value);
+    walk_common_and_warm(walk, &report->common, &report->warm);
     walk_u64(walk, &report->password.offered);
     walk_u64(walk, &report->password.current);
     walk_bool(walk, &report->password.checked);

@@ -14,6 +14,7 @@
 #include "core/messages/releases.h"
 #include "core/messages/report_parts.h"
 #include "core/messages/underway.h"
+#include "core/messages/warm_report.h"
 #include "core/problems/hindrance.h"
 #include "core/problems/logins.h"
 #include "core/problems/traits.h"
@@ -120,6 +121,7 @@ struct report {
     struct wait_report wait;
     struct comparison_report comparison;
     struct source_report source;
+    struct warm_report warm;
     enum problem_name no_stream; /* what keeps a standby from streaming */
     struct wal_report wal;       /* These two are the last fields: see report_memory.h */
     struct problems problems;
