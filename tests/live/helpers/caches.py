@@ -4,6 +4,7 @@ import ctypes
 import glob
 import mmap
 import os
+import re
 from collections.abc import Iterable
 from contextlib import suppress
 from typing import Any
@@ -32,7 +33,8 @@ def evict(node: Node) -> None:
             os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
 
 
-def cached_blocks(path: str) -> set[int]:
+def residence(path: str) -> bytes:
+    """One byte for each page of the file: 1 if it is cached."""
     with open(path, "rb") as file:
         size = os.fstat(file.fileno()).st_size
         pages = ctypes.create_string_buffer(-(-size // mmap.PAGESIZE))
@@ -42,8 +44,20 @@ def cached_blocks(path: str) -> set[int]:
     LIBC.munmap(start, ctypes.c_size_t(size))
     if failed:
         raise Failure(f"mincore() fails for {path}")
-    found = pages.raw
-    return {block for block in range(size // BLOCK) if found[block * BLOCK // mmap.PAGESIZE] & 1}
+    return pages.raw
+
+
+def cached_blocks(path: str) -> set[int]:
+    found = residence(path)
+    return {block for block in range(len(found) * mmap.PAGESIZE // BLOCK) if found[block * BLOCK // mmap.PAGESIZE]}
+
+
+def use_cached(path: str) -> None:
+    """Uses the cached pages again, and reads no others. Some virtual machines evict idle pages although memory is free."""
+    with open(path, "rb") as file, open(os.devnull, "wb") as nowhere:
+        os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_RANDOM)
+        for pages in re.finditer(b"\1+", residence(path)):
+            os.sendfile(nowhere.fileno(), file.fileno(), pages.start() * mmap.PAGESIZE, len(pages[0]) * mmap.PAGESIZE)
 
 
 def read_runs(path: str, runs: Iterable[range]) -> None:

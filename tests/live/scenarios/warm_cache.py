@@ -12,7 +12,8 @@ from contextlib import suppress
 from typing import Any
 
 from cluster import Cluster, Node
-from helpers.caches import BLOCK, MB, MemoryLimit, ReadLimit, cached_blocks, candidate, evict, find_disk, read_runs, set_warming
+from helpers.caches import (BLOCK, MB, MemoryLimit, ReadLimit, cached_blocks, candidate, evict, find_disk, read_runs, set_warming,
+                            use_cached)
 from machine import inspecting
 from shell import Failure, stays, wait_for, write_file
 from trial import scenario
@@ -123,13 +124,9 @@ class Scene:
                  ROUND_S, 1)
 
     def use(self, *tables: str) -> bool:
-        """Uses the cached pages again, because some virtual machines evict idle ones although they have free memory."""
         for node in (self.primary, self.standby):
             for table in tables:
-                with open(os.path.join(node.data, self.files[table]), "rb", buffering=0) as file:
-                    os.posix_fadvise(file.fileno(), 0, 0, os.POSIX_FADV_RANDOM)
-                    for block in self.cached(node, table):
-                        os.pread(file.fileno(), BLOCK, block * BLOCK)
+                use_cached(os.path.join(node.data, self.files[table]))
         return True
 
     def read_mb(self) -> float:
