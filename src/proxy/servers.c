@@ -67,8 +67,7 @@ const struct proxy_sight *servers_look(struct servers *servers)
 
     for (uint32_t i = 0; i < sight->map.member_count; i++) {
         struct server *server = servers_row(servers, sight->map.members[i].node_id);
-        const bool lapsed = server->lease_end_ms != 0 && uv_now(servers->loop) > server->lease_end_ms;
-        sight->nodes[i].lapsed_ms = lapsed ? uv_now(servers->loop) - server->lease_end_ms : 0;
+        sight->nodes[i].lapsed_ms = proxy_route_lapsed_ms(server->lease_end_ms, uv_now(servers->loop));
         sight->nodes[i].readers = server->readers;
         sight->nodes[i].connectable = uv_now(servers->loop) >= server->resting_ms && servers_list(server).count > 0;
     }

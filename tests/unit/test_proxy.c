@@ -92,7 +92,9 @@ static void writes_wait_only_for_a_known_reason(void)
 static void writes_wait_after_the_lease(void)
 {
     begin();
-    sight.nodes[0].lapsed_ms = 1;
+    CU_ASSERT_EQUAL(proxy_route_lapsed_ms(0, 9000), 0);
+    CU_ASSERT_EQUAL(proxy_route_lapsed_ms(20000, 9000), 0); /* as in a planned restart of the daemon */
+    sight.nodes[0].lapsed_ms = proxy_route_lapsed_ms(9500, 9000);
     sight.nodes[1].heard = sight.nodes[2].heard = true;
     CU_ASSERT_EQUAL(proxy_route_write(&sight), 1); /* its heartbeat is rarer than its renewals */
     sight.nodes[0].claim = (struct proxy_claim){ 0 };

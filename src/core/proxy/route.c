@@ -4,6 +4,7 @@
 #include "core/epoch.h"
 
 #define DOUBT_MS 3000
+#define LOGIN_MS 1000
 #define UNEVEN_MAX 1 /* so many sessions more than the emptiest standby, and the awaited one is still preferred */
 
 static const struct proxy_node *route_node(const struct proxy_sight *sight, int32_t node_id)
@@ -21,6 +22,11 @@ static uint32_t route_count_missing(const struct proxy_sight *sight, int32_t nod
         for (uint32_t i = 0; i < node->claim.lost_count; i++)
             count += node->claim.lost[i] == node_id;
     return count;
+}
+
+uint64_t proxy_route_lapsed_ms(uint64_t end_ms, uint64_t now_ms)
+{
+    return end_ms != 0 && now_ms + LOGIN_MS > end_ms ? now_ms + LOGIN_MS - end_ms : 0;
 }
 
 /*

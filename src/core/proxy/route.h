@@ -15,7 +15,7 @@
 /* What a proxy knows of one member besides the map. */
 struct proxy_node {
     struct proxy_claim claim; /* all zero while its daemon is not heard */
-    uint64_t lapsed_ms;       /* since the end of the last lease that it has told; 0: that lasts, or there is none */
+    uint64_t lapsed_ms;       /* by proxy_route_lapsed_ms(), for the last lease that it has told */
     bool heard;
     bool silent;      /* its host neither accepts nor refuses a link */
     bool connectable; /* the address of its server is known, and a connection may be tried now */
@@ -27,6 +27,9 @@ struct proxy_sight {
     struct proxy_node nodes[MEMBERS_MAX]; /* in the order of the map */
     bool draining; /* PgBouncer's transactions are ending for a planned stop, and may still need a session */
 };
+
+/* For how long a lease has been too short for a new login. 0: it is long enough, or `end_ms` is 0: none is needed. */
+uint64_t proxy_route_lapsed_ms(uint64_t end_ms, uint64_t now_ms);
 
 /* The primary, if it takes new sessions now; otherwise 0. This does not ask whether it is connectable. */
 int32_t proxy_route_serving(const struct proxy_sight *sight);

@@ -5,8 +5,10 @@ import ctypes
 import os
 import signal
 import socket
+import ssl
 import struct
 import threading
+import time
 
 from cable import CLONE_NEWNET
 from session import Session
@@ -14,7 +16,7 @@ from shell import Failure, Hopeless, read_file, wait_for, write_file
 
 WRITE_PORT, READ_PORT, POOLED_PORT = 7432, 7433, 7434
 READY_S = 30
-CANCEL_CODE = 80877102
+CANCEL_CODE, TLS_CODE = 80877102, 80877103
 
 
 def socket_on(host):
@@ -65,6 +67,23 @@ class Through(Session):
             other.connect(self.target)
             other.sendall(struct.pack("!II", 8 + len(self.key), CANCEL_CODE) + self.key)
             other.recv(1)
+
+
+class SlowLogin(Through):
+    """It logs in 0.6 s after the server's first answer, like a driver that has to load its code for TLS."""
+
+    def send(self, kind, body):
+        if not kind:
+            self.socket.sendall(struct.pack("!II", 8, TLS_CODE))
+            encrypts = self.socket.recv(1) == b"S"
+            time.sleep(0.6)
+            if encrypts:
+                context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+                context.check_hostname, context.verify_mode = False, ssl.CERT_NONE
+                self.input.close()
+                self.socket = context.wrap_socket(self.socket)
+                self.input = self.socket.makefile("rb")
+        super().send(kind, body)
 
 
 class Requests(threading.Thread):

@@ -9,7 +9,7 @@ import time
 
 from checks import expect, failed, hold, wait_says
 from helpers.poolers import PROGRAM as PGBOUNCER
-from helpers.proxy import POOLED_PORT, READ_PORT, READY_S, Proxy, Requests, Through, invitation, later
+from helpers.proxy import POOLED_PORT, READ_PORT, READY_S, WRITE_PORT, Proxy, Requests, SlowLogin, Through, invitation, later
 from helpers.routes import HTTP_PORT, get
 from injectors import filter_between, lose_host
 from shell import Failure, now_us, read_file, stays, wait_for, write_file
@@ -156,8 +156,12 @@ def proxy_daemon_returns(trial):
     with Proxy(trial.cluster).wait_ready() as proxy, Requests(proxy) as requests:
         trial.fault(now_us())
         primary.stop_daemon(signal.SIGKILL)
+        proxy.wait_log("proxy.link_down")
+        slow = later(SlowLogin, proxy.host, ("127.0.0.1", WRITE_PORT))  # it would begin within the lease, and end after it
         trial.fenced(primary)
+        stays("the slow login's wait", lambda: not slow.done(), 0.3)
         primary.start_daemon()
+        slow.result().close()
         requests.go_on()
         filter_between(primary.host, [trial.cluster.client], f"tcp dport {primary.peer_port} reject with tcp reset")
         trial.silence(5)
