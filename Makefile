@@ -531,10 +531,11 @@ WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_se
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-# LONG_LIVE=no also omits the restore, the major upgrade, five more live tests, the exhaustive suites and the check of
+# LONG_LIVE=no also omits the restore, the major upgrade, eight more live tests, the exhaustive suites and the check of
 # headers. The gate runs them.
 ifeq ($(LONG_LIVE),no)
-NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut rehearsal-plain-server logical-there-and-back
+NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut rehearsal-plain-server logical-there-and-back \
+	host-killed harness-control torn-record
 STEP_LEFT_OUT := live-upgrade,unit-walks&,hdr-check&
 endif
 
