@@ -43,7 +43,7 @@ struct pg_action {
     bool rest_archiver;   /* CHECKPOINT, STOP: the archiver begins no further file; its backlog is for the next start */
     bool hands_over;      /* CHECKPOINT, STOP: for a switchover. slots[0] is the target's */
     bool spares_short;    /* STOP: a primary first lets short work end (short_work.h) */
-    bool ends_idle;       /* STOP: idle sessions end first, since no client waits yet */
+    bool ends_idle;       /* STOP: no client waits yet, so idle sessions may end first, and a checkpoint may follow */
     bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */
     int64_t decoders_us;  /* STOP, for an upgrade: so long the consumers of logical slots may take for the last WAL */
