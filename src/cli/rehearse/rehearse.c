@@ -86,9 +86,8 @@ static void rehearse_say_hang(const struct application_options *options, enum wr
     say(SAY_WARNING, "%s has had no answer for a second", step == WRITER_CONNECTS ? "a new connection" : "a statement");
     if (lacking[0])
         say(SAY_HINT,
-            "the connection string lacks %s, so a client waits for minutes or hours if the host is lost. \"rmctl dsn\" "
-            "on a "
-            "node prints a string with all timeouts",
+            "the connection string lacks %s. Unless it leads to raftmgr-proxy, a client waits for minutes or hours if "
+            "the host is lost. \"rmctl dsn\" on a node prints a string with all timeouts",
             lacking);
     else
         say(SAY_DETAIL,
