@@ -31,7 +31,8 @@ bool switchover_awaits_warmth(struct request *request, struct switchover_warmth 
 
     warmth->waited = warmth->wait.begun_us != 0 && request->now_us - warmth->wait.begun_us > OUTDATED_US;
     /* Clients of a primary with a fault gain more by leaving it at once. */
-    if (!to || !primary || !target || primary->trouble != TROUBLE_NONE || primary->service.hindered != 0)
+    if (!to || !primary || !target || primary->trouble != TROUBLE_NONE || primary->service.hindered != 0 ||
+        assessment_loses_packets(manager_snapshot(request->control->manager).members, cluster->primary.node_id))
         return false;
     const enum warm_verdict verdict =
         warmth_judge(&warmth->wait, &primary->warm, &target->warm, limit_s * INT64_C(1000000), request->now_us);

@@ -111,11 +111,28 @@ static void finds_limits_of_memory(void)
     CU_ASSERT(has_memory(root, 5000, 450, 400));
 }
 
+static void finds_pages_of_others(void)
+{
+    char root[PATH_SIZE];
+
+    put(unit_path(root, sizeof root, "others"), "proc/meminfo", "MemAvailable:  70 kB\nActive(file):  40 kB\n");
+    put(root, "proc/self/cgroup", "0::/pod/db\n");
+    CU_ASSERT_EQUAL(warm_host_memory(root).unclaimed_bytes, 70 << 10);
+    put(root, "sys/fs/cgroup/pod/db/memory.stat", "inactive_file 100\nactive_file 1024\n");
+    put(root, "sys/fs/cgroup/pod/memory.stat", "inactive_file 200\nactive_file 5000\n");
+    CU_ASSERT_EQUAL(warm_host_memory(root).unclaimed_bytes, 31 << 10);
+    CU_ASSERT_EQUAL(warm_host_memory(root).own_bytes, 1124);
+    put(root, "sys/fs/cgroup/pod/memory.max", "9000\n");
+    put(root, "sys/fs/cgroup/pod/memory.current", "8000\n");
+    CU_ASSERT_EQUAL(warm_host_memory(root).unclaimed_bytes, 2224);
+}
+
 static const struct unit_test tests[] = {
     { "a file travels with the highest heat of each block, and a damaged one is refused", keeps_the_highest_heat },
     { "the list has a limit", has_a_limit },
     { "only the files of permanent relations are found", finds_only_relations },
     { "the least memory of the host and its control groups counts", finds_limits_of_memory },
+    { "pages that other control groups have in active use are told apart", finds_pages_of_others },
 };
 
 const struct unit_suite suite_hot_list = UNIT_SUITE("hot_list", tests);

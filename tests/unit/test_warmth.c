@@ -21,9 +21,15 @@ static void leaves_memory(void)
     };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        const struct warm_memory memory = { rows[i].total * MB, rows[i].available * MB, rows[i].spare * MB };
-        CU_ASSERT_EQUAL(warmth_capacity(&memory, rows[i].has_readers), rows[i].capacity * MB);
+        const struct warm_memory memory = { rows[i].total * MB, rows[i].available * MB, rows[i].available * MB,
+                                            rows[i].spare * MB, 0 };
+        CU_ASSERT_EQUAL(warmth_capacity(&memory, 0, rows[i].has_readers), rows[i].capacity * MB);
     }
+    /* Other groups have 4000 in active use. Only hot pages that cannot be in the own group are among these. */
+    const struct warm_memory shared = { 8000 * MB, 6000 * MB, 2000 * MB, 100 * MB, 900 * MB };
+    CU_ASSERT_EQUAL(warmth_capacity(&shared, 900 * MB, false), 1000 * MB);
+    CU_ASSERT_EQUAL(warmth_capacity(&shared, 3900 * MB, false), 4000 * MB);
+    CU_ASSERT_EQUAL(warmth_capacity(&shared, 5900 * MB, false), 5000 * MB);
 }
 
 static void takes_what_fits(void)

@@ -81,7 +81,7 @@ int schedule_command(struct cli *cli, const char *work, const char *node_name, i
     int failed = options->at ? schedule_read_time(options, at, err) : 0;
 
     if (!failed && options->given[OPTION_WARM_TIMEOUT])
-        return err_set(err, ERR_USAGE, "a schedule cannot keep --warm-timeout: its --timeout also limits that wait");
+        return err_set(err, ERR_USAGE, "a schedule cannot keep --warm-timeout: it waits for half of its --timeout");
     if (!failed && !options->cancel)
         failed = schedule_try_now(cli, now, err);
     if (failed)

@@ -36,9 +36,10 @@ static int switchover_request(struct cli *cli, bool ends_pause, struct err *err)
 
     if (!arguments)
         return err_set(err, ERR_USAGE, "the arguments are not valid text (UTF-8)");
+    /* A script that allows the command no more than --timeout leaves the other half to the switchover. */
     (void)json_object_set_new(
         arguments, "warm_timeout_s",
-        json_integer(options->given[OPTION_WARM_TIMEOUT] ? options->warm_timeout_s : options->timeout_s));
+        json_integer(options->given[OPTION_WARM_TIMEOUT] ? options->warm_timeout_s : options->timeout_s / 2));
     int failed =
         control_command(cli, "switchover", arguments, options->timeout_s * 1000 + CONTROL_WAIT_EXTRA_MS, &result, err);
     if (options->dry_run && (failed == -(int)ERR_REFUSED || failed == -(int)ERR_NOT_FOUND))

@@ -35,10 +35,12 @@ static uint64_t less(uint64_t from, uint64_t taken)
     return from - least(from, taken);
 }
 
-uint64_t warmth_capacity(const struct warm_memory *memory, bool has_readers)
+uint64_t warmth_capacity(const struct warm_memory *memory, uint64_t warm_bytes, bool has_readers)
 {
     const uint64_t reserve = RESERVE_BYTES + less(memory->total_bytes / RESERVE_SHARE, RESERVE_BYTES);
-    const uint64_t capacity = less(memory->available_bytes, reserve);
+    /* A page is charged to the group that has read it first, which may be that of a clone or a backup. */
+    const uint64_t lent = less(warm_bytes, memory->own_bytes);
+    const uint64_t capacity = less(least(memory->available_bytes, memory->unclaimed_bytes + lent), reserve);
 
     return has_readers ? least(capacity / 2, less(memory->spare_bytes, reserve)) : capacity;
 }

@@ -20,7 +20,9 @@ enum heat { HEAT_NONE, HEAT_CACHED, HEAT_BUFFERED, HEAT_OFTEN, HEAT_COUNT };
 struct warm_memory {
     uint64_t total_bytes;
     uint64_t available_bytes; /* free, or in the page cache */
+    uint64_t unclaimed_bytes; /* the same without what other control groups have in active use */
     uint64_t spare_bytes;     /* free, or cached and not in active use */
+    uint64_t own_bytes;       /* of the page cache, charged to the daemon's control group */
 };
 
 struct warm_count {
@@ -33,8 +35,11 @@ struct warm_quota {
     uint64_t read_bytes[HEAT_COUNT];
 };
 
-/* The page cache that hot pages may take. has_readers: the standby has clients, whose pages must stay. */
-uint64_t warmth_capacity(const struct warm_memory *memory, bool has_readers);
+/*
+ * The page cache that hot pages may take, with the warm_bytes that they have. The pages of other services must stay,
+ * and with has_readers also those of the standby's clients.
+ */
+uint64_t warmth_capacity(const struct warm_memory *memory, uint64_t warm_bytes, bool has_readers);
 struct warm_quota warmth_share(const struct warm_count *count, uint64_t capacity_bytes);
 
 /* --- how fast --- */

@@ -124,6 +124,17 @@ PGconn *source_connect(const char *conninfo, const char *passfile, const char *u
     return source_open(PQconnectdbParams, conninfo, passfile, user, user ? "true" : NULL);
 }
 
+/* A failed login has no SQLSTATE unless it was begun verbosely, so the second attempt follows each refusal. */
+PGconn *source_connect_even_if_full(const char *conninfo, const char *passfile)
+{
+    PGconn *connection = source_connect(conninfo, passfile, NULL);
+
+    if (PQstatus(connection) == CONNECTION_OK)
+        return connection;
+    PQfinish(connection);
+    return source_open(PQconnectdbParams, conninfo, passfile, NULL, "database");
+}
+
 void source_host_fail(struct source_host *host, enum source_answer answer, const PGconn *connection)
 {
     static const char failed[] = " failed: ";

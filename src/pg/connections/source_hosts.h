@@ -42,6 +42,8 @@ struct source_host *source_hosts_ask(struct source_hosts *hosts, const char *pas
 
 /* Opens one more connection, for physical replication unless `user` is NULL. The result may be a failed one. */
 PGconn *source_connect(const char *conninfo, const char *passfile, const char *user);
+/* The same for simple queries. A server that has no place for a session is asked through a WAL sender. */
+PGconn *source_connect_even_if_full(const char *conninfo, const char *passfile);
 
 /* Notes the error of this connection as the host's answer. */
 void source_host_fail(struct source_host *host, enum source_answer answer, const PGconn *connection);

@@ -14,9 +14,9 @@ uint64_t warm_host_used_us(void);
 /* The least of what the host and each control group above this process have. `root` is "" outside of tests. */
 struct warm_memory warm_host_memory(const char *root);
 
-/* A session with this node's server. NULL: there is none. */
+/* A session with this node's server. On a full one it is a WAL sender's. NULL: there is none. */
 PGconn *warm_host_connect(const struct pg_config *config);
-/* A client other than raftmgr has just run a statement. `unknown` is the answer if that cannot be seen. */
-bool warm_host_has_clients(PGconn *session, bool unknown);
+/* A client other than raftmgr and monitoring has run a statement so lately. `unknown`: that cannot be seen. */
+bool warm_host_has_clients(PGconn *session, int within_s, bool unknown);
 
 #endif

@@ -16,6 +16,7 @@
 #define READ_US INT64_C(60000000) /* after this, the list is too old */
 #define TELL_US 500000
 #define READERS_US 5000000
+#define READER_RESTS_S 300
 #define UNCACHED_MAX 3 /* so many files in a row show that reading does not fill the page cache */
 
 struct warmer {
@@ -112,12 +113,12 @@ static void warmer_compare(struct warmer *warmer, struct hot_file *file)
 
 /* --- the pages --- */
 
-/* A server that admits no session may be full of readers. */
+/* A server that admits no session may be full of readers. Pages must also stay between two reports. */
 static void warmer_look_for_readers(struct warmer *warmer)
 {
     AUTO_CONNECTION session = warm_host_connect(&warmer->order.config);
 
-    warmer->has_readers = warm_host_has_clients(session, true);
+    warmer->has_readers = warm_host_has_clients(session, READER_RESTS_S, true);
     warmer->readers_us = clock_boot_us() + READERS_US;
 }
 
@@ -125,7 +126,7 @@ static uint64_t warmer_capacity(const struct warmer *warmer)
 {
     const struct warm_memory memory = warm_host_memory("");
 
-    return warmth_capacity(&memory, warmer->has_readers);
+    return warmth_capacity(&memory, warmer->round.warm_bytes, warmer->has_readers);
 }
 
 static void warmer_plan(struct warmer *warmer)
@@ -133,12 +134,13 @@ static void warmer_plan(struct warmer *warmer)
     for (struct hot_file *file = warmer->missing.first; file; file = file->next)
         warmer_compare(warmer, file);
     warmer_look_for_readers(warmer);
-    warmer->quota = warmth_share(&warmer->count, warmer_capacity(warmer));
     for (int heat = HEAT_CACHED; heat < HEAT_COUNT; heat++) {
         warmer->round.hot_bytes += warmer->count.hot_bytes[heat];
         warmer->round.warm_bytes += warmer->count.warm_bytes[heat];
-        warmer->round.due_bytes += warmer->quota.read_bytes[heat];
     }
+    warmer->quota = warmth_share(&warmer->count, warmer_capacity(warmer));
+    for (int heat = HEAT_CACHED; heat < HEAT_COUNT; heat++)
+        warmer->round.due_bytes += warmer->quota.read_bytes[heat];
     warmer->lacks_memory = warmer->round.warm_bytes + warmer->round.due_bytes < warmer->round.hot_bytes;
     warmer->round.own_us = warm_host_used_us();
 }

@@ -6,6 +6,7 @@
  */
 #include "worker/warm/warm.h"
 
+#include <poll.h>
 #include <unistd.h>
 
 #include "fence/protocol.h"
@@ -13,6 +14,8 @@
 #include "worker/warm/host.h"
 #include "worker/warm/hot_list.h"
 
+#define CLIENT_RESTS_S 5
+#define FILES_A_LOOK 256
 #define USAGE_OFTEN 3 /* of PostgreSQL's usage count, which ends at 5 */
 
 /* The setting is not asked for without the right to read it, because the server would log that error each time. */
@@ -24,6 +27,7 @@ struct lister {
     struct relations relations;
     struct hot_list list;
     struct parcel_stream stream;
+    uint64_t files;
 };
 
 static void lister_release(struct lister *lister)
@@ -58,13 +62,14 @@ static void lister_add_buffers(struct lister *lister, PGconn *session)
 {
     for (int from = 0; from < INT32_MAX - FENCE_BUFFERS_AT_ONCE; from += FENCE_BUFFERS_AT_ONCE) {
         const struct label number = label_of("%d", from);
-        AUTO_ROWS rows = PQexecParams(session, buffers_sql, 1, NULL, &(const char *){ number.text }, NULL, NULL, 0);
+        AUTO_ROWS rows = client_execute(session, buffers_sql, 1, &(const char *){ number.text });
         if (PQntuples(rows) != 1 || PQgetisnull(rows, 0, 1) || strcmp(PQgetvalue(rows, 0, 1), FENCE_BUFFERS_END) == 0)
             return;
         lister_take_buffers(lister, PQgetvalue(rows, 0, 1), (size_t)PQgetlength(rows, 0, 1));
     }
 }
 
+/* A walk over very many files ends when the standby has gone, so that no failover or unmount has it beside it. */
 static bool lister_add_cached(void *ctx, const struct relation_file *file)
 {
     struct lister *lister = ctx;
@@ -73,14 +78,15 @@ static bool lister_add_cached(void *ctx, const struct relation_file *file)
     for (uint32_t block = 0; residence->any && block < residence->blocks; block++)
         if (residence->cached[block])
             hot_list_add(&lister->list, file, block, HEAT_CACHED);
-    return true;
+    return ++lister->files % FILES_A_LOOK != 0 ||
+           poll(&(struct pollfd){ .fd = lister->stream.fd, .events = POLLRDHUP }, 1, 0) <= 0;
 }
 
 /* The first byte comes before the frame, which would hold it back: a switchover of an idle server waits only for it. */
 static int lister_ask_server(struct lister *lister, const struct pg_config *config, struct err *err)
 {
     AUTO_CONNECTION session = warm_host_connect(config);
-    const uint8_t answer = warm_host_has_clients(session, false) ? WARM_ANSWER_BUSY : WARM_ANSWER_IDLE;
+    const uint8_t answer = warm_host_has_clients(session, CLIENT_RESTS_S, false) ? WARM_ANSWER_BUSY : WARM_ANSWER_IDLE;
     const int failed = parcel_stream_write(lister->stream.fd, &answer, sizeof answer, err);
 
     if (!failed && session)

@@ -102,9 +102,9 @@ def events_delay_no_nodes(stage, _note):
         primary.rmctl("member", "set", standby.name, "priority", "77")
         wait_for("the priority in repmgr.nodes", lambda: primary.sql("SELECT 1 FROM repmgr.nodes WHERE priority = 77"), WRITTEN_S)
     wait_as_table(primary, primary)
-    standby.sql("ALTER SYSTEM SET log_statement = 'all'")
-    standby.sql("SELECT pg_reload_conf()")
+    primary.sql("CREATE FUNCTION public.tell() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN RAISE LOG 'events: %', TG_OP;"
+                " RETURN NULL; END$$; CREATE TRIGGER tell AFTER INSERT ON repmgr.events EXECUTE FUNCTION public.tell()")
     primary.rmctl("switchover")
     rows = wait_as_table(standby, standby)
-    if not 0 < (scans := standby.host.count_in("INSERT INTO repmgr.events", "log", "postgresql.log")) < len(rows) / 2:
+    if not 0 < (scans := standby.host.count_in("events: INSERT", "log", "postgresql.log")) < len(rows) / 2:
         raise Failure(f"{scans} statements for {len(rows)} events")

@@ -7,15 +7,17 @@ import re
 import signal
 import subprocess
 import time
+from collections import defaultdict
 from collections.abc import Callable
-from contextlib import suppress
+from contextlib import ExitStack, suppress
 from typing import Any
 
 from cluster import Cluster, Node
 from helpers.caches import (BLOCK, MB, MemoryLimit, ReadLimit, cached_blocks, candidate, evict, find_disk, read_runs, set_warming,
                             use_cached)
 from machine import inspecting
-from shell import Failure, stays, wait_for, write_file
+from session import Session
+from shell import Failure, read_file, run, stays, wait_for, write_file
 from trial import scenario
 
 Note = Callable[[str], None]
@@ -46,6 +48,7 @@ class Scene:
         self.note = note
         self.primary, self.standby = self.cluster.data_nodes
         self.files: dict[str, str] = {}
+        self.heated: dict[str, set[int]] = defaultdict(set)
         self.clients: list[subprocess.Popen[bytes]] = []
         self.disks: dict[Node, ReadLimit] = {}
 
@@ -77,6 +80,7 @@ class Scene:
         """Puts these pages into the primary's page cache."""
         blocks = range(first_mb * PER_MB, end_mb * PER_MB)
         read_runs(os.path.join((node or self.primary).data, self.files[table]), [blocks])
+        self.heated[table].update(blocks)
         return set(blocks)
 
     @staticmethod
@@ -120,8 +124,12 @@ class Scene:
         wait_for(f"the cache of {self.standby.name} to be '{wanted}'", reached, deadline_s, 0.2)
 
     def await_cached(self, table: str, blocks: set[int]) -> None:
-        wait_for(f"{len(blocks)} pages of {table}", lambda: self.use(table) and blocks <= self.cached(self.standby, table),
-                 ROUND_S, 1)
+        """What heat() has read is read again meanwhile, because some virtual machines evict even young pages."""
+        def arrived() -> bool:
+            read_runs(os.path.join(self.primary.data, self.files[table]),
+                      (range(block, block + 1) for block in blocks & self.heated[table]))
+            return self.use(table) and blocks <= self.cached(self.standby, table)
+        wait_for(f"{len(blocks)} pages of {table}", arrived, ROUND_S, 1)
 
     def use(self, *tables: str) -> bool:
         for node in (self.primary, self.standby):
@@ -173,6 +181,8 @@ def warm_successor(scene: Scene) -> None:
     scene.start_client(primary)
     scene.reboot_standby()
     scene.await_state("warm")
+    scene.await_cached("far", set(buffered))
+    scene.await_cached("near", cached)
     for table, hot in (("far", set(buffered)), ("near", cached)):
         found = scene.cached(standby, table)
         expect(f"the {len(hot)} hot pages of {table}", found == hot, f"{len(found & hot)} of them, and {len(found - hot)} others")
@@ -231,8 +241,8 @@ def warm_switchover(scene: Scene) -> None:
     expect("a warm new primary", (count := len(scene.cached(scene.primary, "big"))) > 0.85 * len(hot), count)
 
     prepare(4)
-    said = scene.switch("switchover", "--warm-timeout=3")
-    expect("a warning at the limit", waits in said and "queries may be slow at first" in said, said)
+    said = scene.switch("switchover", "--timeout=30")
+    expect("a warning at half of the time limit", "waiting up to 15 s" in said and "queries may be slow at first" in said, said)
     for words, busy in ((["--warm-timeout=0"], True), ([], False)):
         prepare(4, busy)
         said = scene.switch("switchover", *words)
@@ -246,6 +256,115 @@ def warm_switchover(scene: Scene) -> None:
     scene.primary.daemon.send_signal(signal.SIGPWR)
     scene.cluster.wait_primary(scene.primary)
     expect("no wait at a host's shutdown", (count := len(scene.cached(scene.standby, "big"))) < len(hot) / 2, count)
+
+
+@warm_scenario
+def warm_wait_is_cut_short(scene: Scene) -> None:
+    """a switchover that waits for a cache ends with rmctl, and fails if its target or the primary is lost"""
+    primary, standby, witness = scene.cluster.nodes
+    scene.create("big", 160)
+    scene.flush()
+    scene.start_client(primary)
+
+    def begin(log: str) -> subprocess.Popen[bytes]:
+        scene.heat("big", 0, 160)
+        scene.chill(2)
+        scene.await_state("reading")
+        command = witness.host.start([scene.cluster.program("rmctl"), "-f", witness.conf, "switchover"], log)
+        wait_for("the wait", lambda: witness.host.count_in("to warm its cache", log), 30)
+        return command
+
+    command = begin("interrupted.log")
+    command.terminate()
+    command.wait(10)
+    scene.disks[standby].relieve()
+    scene.await_state("warm")
+    stays("the primary", lambda: scene.cluster.primary() is primary, 2, 0.5)
+
+    for lost in (standby, primary):
+        command = begin(f"{lost.name}.log")
+        scene.disks[standby].relieve()
+        lost.host.kill()
+        status, said = command.wait(20), read_file(witness.host.path(f"{lost.name}.log"))
+        expect("a reason", status and re.search("ERROR: .*(not started|in the meantime|in progress|taken over)", said), said)
+        scene.note(f"without {lost.name}: {said.partition('ERROR: ')[2].splitlines()[0]}")
+        scene.cluster.wait_primary(lost)
+        lost.boot()
+        scene.cluster.wait_settled()
+
+
+@warm_scenario
+def warm_full_server(scene: Scene) -> None:
+    """a primary whose clients hold all connections still lists its shared buffers, and logs no statement for that"""
+    primary = scene.primary
+    scene.create("big", 160)
+    scene.flush()
+    primary.rmctl("restart")
+    buffered = range(0, 160 * PER_MB, 16)
+    primary.sql(scene.select("big", buffered), "app")
+    evict(primary)
+    with ExitStack() as sessions:
+        with suppress(Failure):
+            while True:
+                sessions.enter_context(Session(primary))
+        scene.chill()
+        scene.await_state("warm")
+        expect("the buffered pages", set(buffered) <= (found := scene.cached(scene.standby, "big")), len(found))
+    primary.sql("ALTER ROLE repmgr SUPERUSER; ALTER ROLE repmgr IN DATABASE repmgr RESET ALL")
+    primary.sql("ALTER SYSTEM SET log_statement = 'all'")
+    primary.sql("SELECT pg_reload_conf()")
+    scene.chill()
+    scene.await_state("warm")
+    expect("no list in the log", not (count := primary.host.count_in("raftmgr.buffers", "log", "postgresql.log")), count)
+
+
+@warm_scenario
+def warm_knows_readers(scene: Scene) -> None:
+    """a standby leaves memory to a client between two of its reports, but not to monitoring"""
+    standby = scene.standby
+    memory = MemoryLimit(standby)
+    scene.primary.sql("CREATE ROLE exporter LOGIN IN ROLE pg_monitor")
+    scene.create("big", 160)
+    scene.flush()
+    scene.heat("big", 0, 160)
+    memory.set(330)
+    scene.reboot_standby()
+    with Session(standby, user="exporter") as exporter:
+        exporter.send(b"Q", b"SELECT pg_sleep(600)\0")
+        scene.chill()
+        scene.await_state("warm")
+    with Session(standby) as reader:
+        reader.sql("SELECT 1")
+        stays("a client that rests", lambda: scene.use("big"), 6, 1)
+        scene.chill()
+        scene.await_state("memory_full")
+
+
+@warm_scenario
+def warm_beside_neighbour(scene: Scene) -> None:
+    """a standby takes no memory that another service of its host has in active use, such as another cluster's primary"""
+    standby = scene.standby
+    memory = MemoryLimit(standby)
+    if memory.group.unified:
+        scene.note("left out: only cgroup v1 has groups below one with processes")
+        return
+    scene.create("big", 300)
+    scene.flush()
+    set_warming([standby], "off")
+    memory.set(400)
+    scene.reboot_standby()
+    group, theirs = os.path.join(memory.group.path, "neighbour"), standby.host.path("neighbour")
+    os.mkdir(group)
+    try:
+        run(["sh", "-c", 'echo $$ > "$0/cgroup.procs" && head -c 200M /dev/zero > "$1" && sync "$1" &&'
+             ' cat "$1" "$1" "$1" > /dev/null', group, theirs])
+        scene.heat("big", 0, 300)
+        set_warming([standby], "on")
+        scene.await_state("memory_full")
+        taken_mb, left_mb = len(scene.cached(standby, "big")) // PER_MB, len(cached_blocks(theirs)) // PER_MB
+        expect("some pages, and the neighbour's 200 MB", taken_mb > 40 and left_mb >= 195, f"{taken_mb} and {left_mb} MB")
+    finally:
+        os.rmdir(group)
 
 
 @warm_scenario
