@@ -63,7 +63,7 @@ static int differences_visit(void *ctx, PGconn *database, struct err *err)
 int differences_of_primary(struct upgrade *upgrade, const struct local_login *old, struct err *err)
 {
     struct differences found = { 0 };
-    int jobs = upgrade->work->order.task == WORK_MAKE ? plan_jobs(&upgrade->plan) : 1; /* clients need the rest */
+    int jobs = upgrade->work->order.task == WORK_MAKE ? login_jobs(&upgrade->plan) : 1; /* clients need the rest */
     AUTO_CONNECTION server = login_connect(old, "template1", err);
 
     int failed =

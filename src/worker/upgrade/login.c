@@ -5,6 +5,8 @@
  */
 #include "worker/upgrade/parts.h"
 
+#include <unistd.h>
+
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
@@ -70,6 +72,13 @@ PGresult *login_list_databases(const struct local_login *login, struct err *err)
                         "SELECT datname FROM pg_database WHERE datallowconn AND datconnlimit <> -2"
                         " ORDER BY datname <> 'template1', datname",
                         0, NULL, "could not list the databases", err);
+}
+
+int login_jobs(const struct plan *plan)
+{
+    long cores = plan->one_job ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
+
+    return cores < 1 ? 1 : cores < UPGRADE_JOBS_MAX ? (int)cores : UPGRADE_JOBS_MAX;
 }
 
 static int login_send(const struct local_login *login, const char *name, const char *sql, PGconn **ret, struct err *err)

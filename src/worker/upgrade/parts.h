@@ -50,8 +50,6 @@ struct local_login {
 /* Finds the old programs, and opens the places. */
 int upgrade_begin(struct work *work, struct upgrade *ret, struct err *err);
 int plan_learn(PGconn *old, unsigned major, struct plan *plan, struct err *err);
-/* So many databases are worked on at once. */
-int plan_jobs(const struct plan *plan);
 int plan_save(const struct upgrade *upgrade, struct err *err);
 int plan_load(struct upgrade *upgrade, struct err *err);
 /* Makes the candidate anew by initdb, with this node's configuration and without standby.signal. */
@@ -64,6 +62,8 @@ int login_find(const struct work *work, struct local_login *ret, struct err *err
 PGconn *login_connect(const struct local_login *login, const char *database, struct err *err);
 /* The names of all databases that pg_upgrade dumps, template1 first. */
 PGresult *login_list_databases(const struct local_login *login, struct err *err);
+/* So many databases are worked on at once. */
+int login_jobs(const struct plan *plan);
 typedef int (*login_visit_fn)(void *ctx, PGconn *database, struct err *err);
 int login_visit_databases(const struct local_login *login, login_visit_fn visit, void *ctx, struct err *err);
 /*

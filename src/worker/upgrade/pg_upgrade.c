@@ -175,7 +175,7 @@ int pg_upgrade_run(const struct upgrade *upgrade, const struct local_login *live
     const struct places *places = &upgrade->places;
     const struct path program = path_of("%s/pg_upgrade", places->bindir.text);
     const struct path sockets = candidate_socket_directory(upgrade->work);
-    const struct path jobs = text_of("--jobs=%d", plan_jobs(&upgrade->plan));
+    const struct path jobs = text_of("--jobs=%d", login_jobs(&upgrade->plan));
     AUTO(buf) output = { .max = OUTPUT_BYTES_MAX };
     struct path bindir;
     struct path old_options;

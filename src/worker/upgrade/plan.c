@@ -1,8 +1,6 @@
 /* plan.c - how the candidate has to be made: learned from the running server, kept in a file, and done by initdb. */
 #include "worker/upgrade/parts.h"
 
-#include <unistd.h>
-
 #include "base/state_file.h"
 #include "pg/connections/programs.h"
 #include "pg/files/signal_files.h"
@@ -46,13 +44,6 @@ int plan_learn(PGconn *old, unsigned major, struct plan *plan, struct err *err)
     for (int i = 0; !failed && i < PQntuples(rows); i++)
         failed = words_add(&plan->initdb, PQgetvalue(rows, i, 0), err);
     return failed;
-}
-
-int plan_jobs(const struct plan *plan)
-{
-    long cores = plan->one_job ? 1 : sysconf(_SC_NPROCESSORS_ONLN);
-
-    return cores < 1 ? 1 : cores < UPGRADE_JOBS_MAX ? (int)cores : UPGRADE_JOBS_MAX;
 }
 
 static struct path plan_path(const struct work *work)
