@@ -383,7 +383,8 @@ static void settings_are_checked(void)
 
 static void hellos_survive_decoding(void)
 {
-    struct net_hello hello = { NET_PEER, 11, 12, 13, 14, "[::1]:7000", false, NULL, NULL, "", "" }, back = { 0 };
+    struct net_hello hello = { NET_PEER, 11, 12, 13, 14, "[::1]:7000", false, false, NULL, NULL, "", "" };
+    struct net_hello back = { 0 };
     uint64_t wanted = 0;
     struct err err;
     AUTO(buf) frame;
