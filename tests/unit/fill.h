@@ -135,4 +135,16 @@ static inline void fill_cluster(struct cluster *cluster, uint32_t members_max)
     }
 }
 
+static inline void fill_common_and_warm(struct report *report)
+{
+    report->common.named = number_to(UINT8_MAX); /* the other bits are those of the cache */
+    report->common.with_value = number_to(UINT8_MAX);
+    report->warm.state = (enum warm_state)number_to(WARM_DONE);
+    report->warm.percent = number_to(100);
+    report->warm.due_mb = number_to(WARM_DUE_MB_MAX);
+    report->warm.busy = number_to(1);
+    report->warm.hurried = number_to(1);
+    report->warm.awaits = number_to(MEMBERS_MAX);
+}
+
 #endif

@@ -122,7 +122,7 @@ static void switches_over(void)
           "{\"ok\":true,\"result\":{}}\n",
           "propose-switchover", "--to", "node2", "--dry-run", "--timeout", "5");
     expect_request("{\"command\":\"switchover\",\"protocol\":1,\"to\":\"node2\",\"to_location\":\"\",\"dry_run\":true,"
-                   "\"ends_pause\":false,\"timeout_ms\":5000}");
+                   "\"ends_pause\":false,\"timeout_ms\":5000,\"warm_timeout_s\":2}");
     CU_ASSERT_STRING_EQUAL(run.errors, "INFO: node2 is within 0 B\n"
                                        "INFO: prerequisites for executing STANDBY SWITCHOVER are met\n");
     RMCTL("{\"ok\":false,\"code\":\"REFUSED\",\"error\":\"node2 is unreachable\"}\n", "propose-switchover",
@@ -136,7 +136,7 @@ static void switches_over(void)
             NULL },
         (const char *const[]){ "propose-switchover", "--to-location", "north", NULL });
     expect_request("{\"command\":\"switchover\",\"protocol\":1,\"to\":\"\",\"to_location\":\"north\",\"dry_run\":false,"
-                   "\"ends_pause\":false,\"timeout_ms\":60000}");
+                   "\"ends_pause\":false,\"timeout_ms\":60000,\"warm_timeout_s\":30}");
     SAYS("NOTICE: node \"node2\" (ID: 2) is primary now: fencing token 5, timeline 2\n");
     SAYS("DETAIL: there was no primary for 412 ms\n");
     SAYS("NOTICE: STANDBY SWITCHOVER has completed successfully\n");

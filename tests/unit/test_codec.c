@@ -135,7 +135,7 @@ static void fill_report(struct report *report, uint32_t format)
     }
     fill_report_of_2(report);
     report->restarts = number_to(1);
-    FILL2(&report->common, named, with_value);
+    fill_common_and_warm(report);
     FILL2(&report->password, offered, current);
     FILL(&report->password, behind);
     report->password.checked = number_to(1);
@@ -572,7 +572,7 @@ static void no_field_is_new(void)
     CU_ASSERT_EQUAL(sizeof(struct command_nominate), 16);
     CU_ASSERT_EQUAL(sizeof(struct command), 39240);
     CU_ASSERT_EQUAL(sizeof(struct fence_report), 48);
-    CU_ASSERT_EQUAL(sizeof(struct report), 74408); /* reported_lsn.voted_at is not sent */
+    CU_ASSERT_EQUAL(sizeof(struct report), 74424); /* reported_lsn.voted_at is not sent */
     CU_ASSERT_EQUAL(sizeof(struct lease_ask), 56);
     CU_ASSERT_EQUAL(sizeof(struct lease_reply), 40);
 }
