@@ -18,11 +18,24 @@ static const char *const closed[] = { "-cmax_worker_processes=0",
                                       "-cfull_page_writes=off",
                                       NULL };
 
-/* After a restartpoint, the shutdown notes the timeline on which the replay stands. */
+/*
+ * A paused replay notices a fast shutdown only once a second. All that the shutdown would do for the next start is to
+ * note the timeline on which the replay stands, and a restartpoint with nothing to do notes that too.
+ */
+static int drill_stop(struct restore *restore, struct err *err)
+{
+    AUTO_CONNECTION session = session_of_candidate(restore, NULL, NULL);
+    char answer[TEXT_SIZE];
+
+    if (session_ask(session, "SET statement_timeout = 0; CHECKPOINT; CHECKPOINT; SELECT true", answer)[0])
+        return candidate_end_servers(restore->places.data.text, err);
+    return candidate_stop(restore->work, &restore->places, err);
+}
+
 static int drill_open(struct restore *restore, struct err *err)
 {
     work_progress("ending the recovery of the copy");
-    int failed = copy_stop(restore, err);
+    int failed = drill_stop(restore, err);
     return failed ? failed : candidate_open(restore->work, &restore->places, closed, err);
 }
 
