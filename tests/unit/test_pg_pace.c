@@ -78,8 +78,35 @@ static void the_first_commit_ends_the_rest(void)
     CU_ASSERT_FALSE(rests_after(&rest, 10, 0));
 }
 
+/* Returns whether the configuration is checked again as soon as a new session has replaced the one that was asked. */
+static bool checks_again(struct probe *probe, bool answered)
+{
+    const struct conn_answer answer = { .problem = "canceled", .sqlstate = "57014" };
+
+    probe->upkeep->config_check.checked_at_us = 0;
+    CU_ASSERT_PTR_EQUAL(probe->guest_asks(probe), config_check_sql());
+    if (answered)
+        probe->guest_answered(probe, &answer);
+    upkeep_follow_status(probe);
+    CU_ASSERT_FALSE(config_check_is_due(probe));
+    probe->sessions++;
+    upkeep_follow_status(probe);
+    return config_check_is_due(probe);
+}
+
+static void a_lost_check_is_repeated_at_once(void)
+{
+    host_begin("pace-check");
+    host_put("data/postgresql.conf", "");
+    struct pg *pg = host_open();
+    CU_ASSERT_FALSE(checks_again(&pg->probe, true));
+    CU_ASSERT_TRUE(checks_again(&pg->probe, false));
+    host_close(pg);
+}
+
 static const struct unit_test tests[] = {
     { "other synchronous standbys leave the stream alone", other_synchronous_standbys_leave_the_stream_alone },
     { "the first commit ends the rest", the_first_commit_ends_the_rest },
+    { "a check that its session has lost is repeated at once", a_lost_check_is_repeated_at_once },
 };
 const struct unit_suite suite_pg_pace = UNIT_SUITE("pg_pace", tests);

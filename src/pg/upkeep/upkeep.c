@@ -248,6 +248,21 @@ static void upkeep_check_config_now(struct probe *probe)
     check->checked_at_us = check->tested_at_us = 0;
 }
 
+static bool upkeep_has_lost_answer(const struct probe *probe)
+{
+    return probe->upkeep->awaits_answer && upkeep_has_new_session(probe);
+}
+
+/* A reload is followed both by a new session and by the checks for which a command waits, so the two often meet. */
+static void upkeep_ask_again(struct probe *probe)
+{
+    probe->upkeep->awaits_answer = false;
+    probe->upkeep->config_check.checked_at_us = 0;
+    probe->upkeep->force_keeper.asked_version = 0;
+    probe->upkeep->force_keeper.asked_at_us = 0;
+    probe_refresh(probe);
+}
+
 static const struct chore {
     const char *name;
     void (*run)(struct probe *probe);
@@ -263,6 +278,7 @@ static const struct chore {
     { "repeating a reload that has missed an edit", upkeep_repeat_reload, upkeep_hba_was_stale },
     { "following an edit of restore_command", upkeep_renew_restore, upkeep_restore_may_differ },
     { "looking for the correction of a configuration error", upkeep_check_config_now, upkeep_may_be_corrected },
+    { "repeating a check whose session was replaced", upkeep_ask_again, upkeep_has_lost_answer },
     { "giving summarize_wal back", upkeep_restore_summaries, upkeep_owes_summaries },
     { "removing segments past a fork", upkeep_sweep_forks, upkeep_summarizer_fails },
 };
@@ -289,20 +305,30 @@ void upkeep_follow_status(struct probe *probe)
 
 static void upkeep_config_checked(struct probe *probe, const struct conn_answer *answer)
 {
+    probe->upkeep->awaits_answer = false;
     config_check_answered(probe, answer);
     if (force_keeper_is_due(probe))
         probe_refresh(probe);
 }
 
+static void upkeep_force_checked(struct probe *probe, const struct conn_answer *answer)
+{
+    probe->upkeep->awaits_answer = false;
+    force_keeper_answered(probe, answer);
+}
+
 static const char *upkeep_ask(struct probe *probe)
 {
-    if (config_check_is_due(probe)) {
+    const bool checks_config = config_check_is_due(probe);
+
+    probe->upkeep->awaits_answer = checks_config || force_keeper_is_due(probe);
+    if (checks_config) {
         probe->guest_answered = upkeep_config_checked;
         config_check_begin(probe);
         return config_check_sql();
     }
-    probe->guest_answered = force_keeper_answered;
-    return force_keeper_is_due(probe) ? force_keeper_ask(probe) : NULL;
+    probe->guest_answered = upkeep_force_checked;
+    return probe->upkeep->awaits_answer ? force_keeper_ask(probe) : NULL;
 }
 
 void upkeep_begin(struct upkeep *upkeep, struct probe *probe)

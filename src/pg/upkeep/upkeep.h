@@ -29,6 +29,7 @@ struct upkeep {
     pid_t postmaster;           /* at the last status, */
     enum pg_state state;        /* with its state, */
     uint64_t sessions;          /* and the count of sessions */
+    bool awaits_answer;         /* a check has the status session */
     int64_t restore_read_at_us; /* when restore_command was last read from the configuration files, */
     int64_t restore_loaded_us;  /* and the time of the server's last reload before that */
     int64_t summaries_off_until_us;
