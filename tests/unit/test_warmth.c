@@ -122,6 +122,18 @@ static void gives_up_a_chase(void)
     CU_ASSERT_EQUAL(play(&schedule, round), 300);
 }
 
+static void follows_a_primary_that_fills_its_cache(void)
+{
+    struct warm_round round = { WARM_READING, true, 3000 * MB, .read_bytes = 500 * MB };
+    struct warm_schedule schedule = { 0 };
+
+    for (int i = 0; i < 4; i++) {
+        round.hot_bytes += 2000 * MB;
+        round.warm_bytes += round.read_bytes;
+        CU_ASSERT_EQUAL(play(&schedule, round), 0);
+    }
+}
+
 static void waits_only_for_a_cold_target(void)
 {
     static const struct {
@@ -186,6 +198,7 @@ static const struct unit_test tests[] = {
     { "rounds become rare while nothing is missing, and when they cost much", rests_when_warm },
     { "small data is looked at again after new WAL", small_data_waits_for_wal },
     { "rounds pause if the hot pages move as fast as they are read", gives_up_a_chase },
+    { "rounds go on while the primary only adds pages", follows_a_primary_that_fills_its_cache },
     { "a switchover waits only for a cold target that makes progress", waits_only_for_a_cold_target },
     { "the state needs no new format of reports", travels_in_spare_bits },
 };

@@ -89,11 +89,16 @@ int64_t warmth_pause_us(enum warm_pace pace, uint32_t requests, uint64_t bytes, 
     return most(allowed_us - took_us, (int64_t)least((uint64_t)(took_us * paces[pace].idle_share), SOON_US));
 }
 
-/* The primary replaces its pages as fast as the standby reads them, as when its data is far larger than its memory. */
-static bool warmth_is_futile(const struct warm_schedule *schedule, uint64_t missing_bytes)
+/*
+ * The primary replaces its pages as fast as the standby reads them, as when its data is far larger than its memory.
+ * A primary that is still filling its cache only adds pages, so the standby gains what it reads.
+ */
+static bool warmth_is_futile(const struct warm_schedule *schedule, uint64_t missing_bytes, uint64_t had_bytes)
 {
-    return schedule->read_bytes >= 4 * NOTABLE_BYTES &&
-           missing_bytes + schedule->read_bytes / 4 > schedule->missing_bytes;
+    const uint64_t gain_bytes = schedule->read_bytes / 4;
+
+    return schedule->read_bytes >= 4 * NOTABLE_BYTES && missing_bytes + gain_bytes > schedule->missing_bytes &&
+           had_bytes < schedule->had_bytes + gain_bytes;
 }
 
 static int64_t warmth_interval_us(const struct warm_schedule *schedule, const struct warm_round *round, bool futile)
@@ -113,7 +118,8 @@ void warmth_schedule(struct warm_schedule *schedule, const struct warm_round *ro
                      int64_t now_us)
 {
     const uint64_t missing_bytes = less(round->hot_bytes, round->warm_bytes) + round->read_bytes;
-    const bool futile = round->read_bytes >= NOTABLE_BYTES && warmth_is_futile(schedule, missing_bytes);
+    const uint64_t had_bytes = less(round->warm_bytes, round->read_bytes);
+    const bool futile = round->read_bytes >= NOTABLE_BYTES && warmth_is_futile(schedule, missing_bytes, had_bytes);
     const int64_t cost_us = most((int64_t)round->own_us, (int64_t)round->primary_us * standbys);
     const int64_t rest_us = cost_us * (round->state == WARM_READING ? READING_SHARE : LIST_SHARE);
     const int64_t interval_us = warmth_interval_us(schedule, round, futile);
@@ -126,6 +132,7 @@ void warmth_schedule(struct warm_schedule *schedule, const struct warm_round *ro
         schedule->refresh_us = now_us + most(REFRESH_US, (int64_t)round->refresh_us * REFRESH_SHARE);
     schedule->wal_at = wal_at;
     schedule->missing_bytes = missing_bytes;
+    schedule->had_bytes = had_bytes;
     schedule->read_bytes = round->read_bytes;
 }
 

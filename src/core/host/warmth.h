@@ -67,7 +67,8 @@ struct warm_schedule {
     int64_t refresh_us;
     int64_t interval_us;
     uint64_t wal_at;
-    uint64_t missing_bytes, read_bytes; /* before and in the last round */
+    uint64_t missing_bytes, had_bytes; /* before the last round */
+    uint64_t read_bytes;               /* in it */
 };
 
 /* wal_at: the standby's position. standbys: so many ask the primary for its list. */
