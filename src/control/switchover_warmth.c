@@ -43,14 +43,16 @@ bool switchover_awaits_warmth(struct request *request, struct switchover_warmth 
         return false;
     if (manager_await_warmth(request->control->manager, to, request->now_us))
         request->control->wake(request->control->ctx);
-    if (verdict == WARM_WAIT && !warmth->told)
+    /* The list of a primary with very many files takes seconds. */
+    const bool tells = verdict == WARM_WAIT || request->now_us - warmth->wait.begun_us > PROGRESS_US;
+    if (tells && !warmth->told)
         request_tell(request, "NOTICE",
                      "waiting up to %" PRId32 " s for node \"%s\" to warm its cache, while clients go on working;"
                      " --warm-timeout=0 skips this wait",
                      limit_s, to->name);
     if (verdict == WARM_WAIT && (!warmth->told || request->now_us - request->told_us >= PROGRESS_US))
         request_tell(request, "INFO", "node \"%s\" has %s", to->name, warmth_describe(&target->warm).text);
-    warmth->told = warmth->told || verdict == WARM_WAIT;
+    warmth->told = warmth->told || tells;
     request_wait(request, "node \"%s\" to warm its cache", to->name);
     request->begun_us = request->now_us; /* this wait has a limit of its own */
     return true;
