@@ -184,8 +184,8 @@ def warm_successor(scene: Scene) -> None:
     scene.await_cached("far", set(buffered))
     scene.await_cached("near", cached)
     for table, hot in (("far", set(buffered)), ("near", cached)):
-        found = scene.cached(standby, table)
-        expect(f"the {len(hot)} hot pages of {table}", found == hot, f"{len(found & hot)} of them, and {len(found - hot)} others")
+        others = scene.cached(standby, table) - hot
+        expect(f"only the {len(hot)} hot pages of {table}", not others, f"{len(others)} others")
     shown = primary.rmctl("status").stdout
     expect("the cache in status", f"cache of {standby.name}: 100% of the primary's hot pages" in shown, shown)
     metrics = scene.cluster.client.run(["curl", "-sSf", f"http://{primary.host.address}:{HTTP_PORT}/metrics"]).stdout
