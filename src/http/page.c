@@ -6,6 +6,7 @@
 #include "base/clock.h"
 #include "base/json_text.h"
 #include "base/path.h"
+#include "base/utf8.h"
 #include "core/words/source_words.h"
 #include "core/words/units.h"
 #include "core/words/update_words.h"
@@ -25,17 +26,23 @@ static const char *const page_lines[] = {
 /* Texts of the cluster may contain anything. */
 static void page_put(FILE *out, const char *text)
 {
-    for (; *text; text++) {
-        if (*text == '&')
+    const char *end = text + strlen(text);
+
+    while (text < end) {
+        const char *letter = text;
+        const uint32_t code = utf8_next(&text, end);
+        if (code == '&')
             (void)fputs("&amp;", out);
-        else if (*text == '<')
+        else if (code == '<')
             (void)fputs("&lt;", out);
-        else if (*text == '>')
+        else if (code == '>')
             (void)fputs("&gt;", out);
-        else if (*text == '"')
+        else if (code == '"')
             (void)fputs("&quot;", out);
+        else if (code == UTF8_INVALID)
+            (void)fputc('?', out);
         else
-            (void)fputc(*text, out);
+            (void)fwrite(letter, 1, (size_t)(text - letter), out);
     }
 }
 
