@@ -154,7 +154,10 @@ void data_inspection_run(void *job)
     (void)environment_check_file(settings_file_environment_path(config).text, &environment);
     inspection_tell(found, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
     inspection_tell(found, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);
-    inspection_tell(found, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
+    if (files.unreadable[0])
+        inspection_tell(found, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);
+    else
+        inspection_tell(found, SOURCE_UNREADABLE, "no node could be cloned from it", files.too_long);
     inspection_tell(found, SOURCE_NO_BACKUP, "a base backup of it would fail", files.no_backup);
     inspection_tell(found, SOURCE_CONTROL, "a failover, a rewind or a restore may fail",
                     control_read(config->data_directory, &control, NULL) == 0 && !control.is_whole ? CONTROL_UNKNOWN

@@ -17,13 +17,16 @@
 #include "pg/files/named_paths.h"
 
 #define UNREADABLE "may not be read by PostgreSQL's user: allow that, or move it out"
-#define IN_PLACE_MAJOR 17 /* from this version on pg_rewind knows tablespaces in the data directory */
+#define TAR_NAME_MAX 99     /* of a path in a base backup */
+#define COPIED_ENTRIES 5000 /* so many are looked at in the directories that the search for own files leaves out */
+#define IN_PLACE_MAJOR 17   /* from this version on pg_rewind knows tablespaces in the data directory */
 
 struct search {
     struct own_files *files;
     char data[PATH_MAX]; /* without links */
     char log_directory[OWN_NAME_SIZE];
     size_t entries_left;
+    size_t copied_left;
 };
 
 /* Entries of a data directory that have to be the source's. */
@@ -111,6 +114,49 @@ static void own_files_note(char *text, const char *path, const char *what)
         (void)text_print(text, TEXT_SIZE, "'%s' %s", path, what);
 }
 
+static void own_files_check_length(const struct search *search, const char *path, unsigned type)
+{
+    const char *name = path + strlen(search->data) + 1;
+
+    if (strlen(name) > TAR_NAME_MAX && (type == DT_REG || type == DT_DIR) && !own_files_is_of_postgres(name))
+        own_files_note(search->files->too_long, name, "has a path of more than 99 bytes: shorten it, or move it out");
+}
+
+/*
+ * Looks for what a copy from this node could not read, in a directory from which nothing can be set aside. Files with
+ * a number for a name are PostgreSQL's, which reports their errors itself, and are too many.
+ */
+static void own_files_check_copied(struct search *search, const char *path, bool of_postgres)
+{
+    if (access(path, R_OK | X_OK) < 0 && errno == EACCES)
+        own_files_note(search->files->unreadable, path, UNREADABLE);
+    for (AUTO(folder) folder = folder_of(path); search->copied_left > 0 && folder_next(&folder);) {
+        const bool is_numbered = of_postgres && folder.name[0] >= '0' && folder.name[0] <= '9';
+        search->copied_left--;
+        if (strncmp(folder.name, "pgsql_tmp", strlen("pgsql_tmp")) == 0)
+            continue;
+        own_files_check_length(search, folder.path.text, folder.type);
+        if (folder.type == DT_DIR)
+            own_files_check_copied(search, folder.path.text, of_postgres);
+        else if (folder.type == DT_REG && !is_numbered && access(folder.path.text, R_OK) < 0 && errno == EACCES)
+            own_files_note(search->files->unreadable, folder.path.text, UNREADABLE);
+    }
+}
+
+/* A base backup leaves out the contents of the other directories. The small ones come first. */
+static void own_files_check_copied_folders(struct search *search)
+{
+    static const char *const copied[] = { "global",  "pg_logical",   "pg_stat",      "pg_twophase",
+                                          "pg_xact", "pg_commit_ts", "pg_multixact", "base" };
+
+    search->copied_left = COPIED_ENTRIES;
+    if (search->log_directory[0])
+        own_files_check_copied(search, path_in(search->data, search->log_directory).text, false);
+    search->copied_left = COPIED_ENTRIES;
+    for (size_t i = 0; i < ARRAY_LEN(copied); i++)
+        own_files_check_copied(search, path_in(search->data, copied[i]).text, true);
+}
+
 static void own_files_scan(struct search *search, const char *path);
 
 static void own_files_look_at_directory(struct search *search, const char *path, const struct stat *found)
@@ -118,11 +164,13 @@ static void own_files_look_at_directory(struct search *search, const char *path,
     bool open =
         found->st_uid == geteuid() ? (found->st_mode & S_IRWXU) == S_IRWXU : access(path, R_OK | W_OK | X_OK) == 0;
 
-    if (open)
+    if (open) {
         own_files_scan(search, path);
-    else
-        own_files_note(search->files->obstacle, path,
-                       "may not be changed by PostgreSQL's user: give it to that user, or move it out");
+        return;
+    }
+    own_files_note(search->files->obstacle, path,
+                   "may not be changed by PostgreSQL's user: give it to that user, or move it out");
+    own_files_check_copied(search, path, false);
 }
 
 static void own_files_look_at_file(struct search *search, const char *path, const struct stat *found)
@@ -164,6 +212,7 @@ static void own_files_look_at(struct search *search, const char *path)
             own_files_note(files->obstacle, path, "is a link: put its target in its place");
         return;
     }
+    own_files_check_length(search, path, IFTODT(found.st_mode));
     if (S_ISDIR(found.st_mode) && access(path, R_OK) < 0)
         own_files_note(files->unreadable, path, UNREADABLE);
     if (!S_ISDIR(found.st_mode))
@@ -208,17 +257,18 @@ static void own_files_look_at_tablespaces(const struct search *search)
 static void own_files_search(const struct pg_config *config, bool with_scripts, size_t entries_max,
                              struct own_files *ret)
 {
-    struct search search = { .files = ret, .entries_left = entries_max };
+    struct search search = { .files = ret, .entries_left = entries_max, .copied_left = COPIED_ENTRIES };
 
     ret->count = 0;
     ret->incomplete = false;
-    ret->obstacle[0] = ret->unreadable[0] = ret->no_backup[0] = '\0';
+    ret->obstacle[0] = ret->unreadable[0] = ret->no_backup[0] = ret->too_long[0] = '\0';
     if (!realpath(config->data_directory, search.data))
         return;
     named_paths_visit(config, own_files_named, &search);
     if (with_scripts)
         named_paths_visit_scripts(config, own_files_named, &search);
     own_files_scan(&search, search.data);
+    own_files_check_copied_folders(&search);
     own_files_look_at_tablespaces(&search);
     own_files_add_log(&search, path_of("%s/%s", config->data_directory, search.log_directory).text);
     own_files_add_log(&search, config->log_file[0] ? config->log_file

@@ -31,6 +31,7 @@ struct own_files {
     char obstacle[TEXT_SIZE];   /* what keeps this node from being rewound, and the remedy; empty: nothing */
     char unreadable[TEXT_SIZE]; /* likewise: what keeps other nodes from being rewound or cloned from this one */
     char no_backup[TEXT_SIZE];  /* likewise: what only raftmgrd keeps out of the way (aside.h) */
+    char too_long[TEXT_SIZE];   /* likewise: a path that no base backup can take */
 };
 
 void own_files_find(const struct pg_config *config, struct own_files *ret);
