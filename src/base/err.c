@@ -64,6 +64,12 @@ int err_set_errno(struct err *err, int number, const char *format, ...)
     return -(int)code;
 }
 
+bool err_is_shortage(int number)
+{
+    return number == EMFILE || number == ENFILE || number == ENOMEM || number == ENOBUFS || number == EAGAIN ||
+           number == EINTR;
+}
+
 int err_wrap(struct err *err, const char *format, ...)
 {
     char old[ERR_TEXT_MAX];

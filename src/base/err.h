@@ -35,6 +35,10 @@ int err_advise(struct err *err, enum err_code code, struct advice advice, const 
 /* The same as err_set(), with ": " and the system's text appended. ENOSPC and EDQUOT become ERR_NO_SPACE. */
 int err_set_errno(struct err *err, int number, const char *format, ...) PRINTF_LIKE(3, 4);
 
+/* Returns whether this errno says that the host or the process lacks memory or descriptors, and nothing about a file.
+ */
+bool err_is_shortage(int number);
+
 /* Puts "text: " before the text in *err. Keeps the code, and returns -err->code. */
 int err_wrap(struct err *err, const char *format, ...) PRINTF_LIKE(2, 3);
 

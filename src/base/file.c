@@ -92,6 +92,13 @@ struct path file_read_link(const char *path)
     return path_of("%.*s", length > 0 ? (int)length : 0, length > 0 ? target : "");
 }
 
+bool file_host_is_short(void)
+{
+    AUTO_FD fd = open("/", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    return fd < 0 && err_is_shortage(errno);
+}
+
 bool file_exists(const char *path)
 {
     struct stat found;

@@ -62,6 +62,8 @@ struct path file_read_link(const char *path);
 
 /* True when something exists at path. */
 bool file_exists(const char *path);
+/* Returns whether no file at all can be opened now, so that a read that has just failed says nothing. */
+bool file_host_is_short(void);
 /* These follow links. */
 bool file_is_directory(const char *path);
 int64_t file_size(const char *path); /* -1: there is no such file */

@@ -96,6 +96,14 @@ static enum act_kind decide(struct pg_status seen)
     return plan.action.kind;
 }
 
+static void data_that_cannot_be_read_is_not_cloned(void)
+{
+    begin(B);
+    CU_ASSERT_EQUAL(decide((struct pg_status){ .state = PG_ABSENT, .unreadable = true }), ACT_NONE);
+    CU_ASSERT_EQUAL(plan.why, WHY_UNREADABLE);
+    CU_ASSERT_EQUAL(decide((struct pg_status){ .state = PG_ABSENT }), ACT_CLONE);
+}
+
 static void no_server_runs_without_a_volume(void)
 {
     begin(B);
@@ -121,6 +129,7 @@ static void the_identity_on_disk_counts(void)
 }
 
 static const struct unit_test tests[] = {
+    { "data that cannot be read is not cloned", data_that_cannot_be_read_is_not_cloned },
     { "each substitute is recognized", each_substitute_is_recognized },
     { "no server runs without a volume", no_server_runs_without_a_volume },
     { "the identity on disk counts", the_identity_on_disk_counts },

@@ -11,7 +11,7 @@
 #include "core/wal/wal_status.h"
 
 enum pg_state {
-    PG_UNKNOWN = 0,  /* there was no status query yet */
+    PG_UNKNOWN = 0,  /* there was no status query yet, or the host lacks the memory or descriptors for one */
     PG_ABSENT = 1,   /* the data directory is missing, empty, or a clone that did not finish */
     PG_STOPPED = 2,  /* no PostgreSQL process of the directory is left */
     PG_ORPHANS = 3,  /* the postmaster is gone, but other processes of the directory still run */
@@ -59,6 +59,7 @@ struct pg_status {
     int64_t at_us;           /* CLOCK_BOOTTIME when this status query began: it does not show later changes */
     bool stopping;           /* STARTING, STANDBY, PRIMARY: it shuts down, and may wait for its sessions to end */
     bool clean;              /* STOPPED: pg_control says "shut down" or "shut down in recovery" */
+    bool unreadable;         /* ABSENT: a read of pg_control has failed, which says nothing about the data */
     bool was_primary;        /* it runs as a primary, or pg_control says that it did ("shut down", "in production") */
     bool signal_replaced;    /* it may have run as a primary while no daemon watched (pg/files/signal_files.h) */
     bool unstarted_copy;     /* a backup that has not run yet: its pg_control is that of the server it was taken from */

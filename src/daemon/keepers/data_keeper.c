@@ -2,6 +2,7 @@
 #include "daemon/keepers/data_keeper.h"
 
 #include "base/background.h"
+#include "base/file.h"
 #include "base/text.h"
 #include "core/log/generation.h"
 #include "core/node/facts/facts.h"
@@ -44,7 +45,7 @@ static void data_keeper_await(struct data_keeper *keeper, bool runs, bool busy, 
         return;
     if (keeper->overtaken)
         keeper->next_at_us = 0;
-    else
+    else if (!file_host_is_short())
         data_keeper_take(keeper, inspection);
     background_drop(inspection);
     keeper->inspection = NULL;

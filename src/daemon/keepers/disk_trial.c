@@ -282,7 +282,16 @@ static void disk_trial_describe(char text[TEXT_SIZE], enum hindrance kind, const
     char reason[128];
 
     text[0] = '\0';
-    if (error == ENOSPC)
+    /* That is no fault of the disk. It is named once, and a login shows whether PostgreSQL suffers from it too. */
+    if (err_is_shortage(error) && kind != HINDRANCE_OWN_FILES)
+        return;
+    if (err_is_shortage(error))
+        (void)text_print(text, TEXT_SIZE, "raftmgrd cannot use its files: %s. Check the %s",
+                         strerror_r(error, reason, sizeof reason),
+                         error == ENFILE   ? "host's open files and their limit (\"sysctl fs.file-nr\")"
+                         : error == EMFILE ? "limit of its process (\"prlimit\")"
+                                           : "host's memory (\"free\", \"dmesg\")");
+    else if (error == ENOSPC)
         (void)text_print(text, TEXT_SIZE, "%s: no disk space is left in %s. Free some space (\"df -h\")", whose, path);
     else if (error == NO_FILES)
         (void)text_print(text, TEXT_SIZE, "%s: the file system of %s takes no more files. Remove some (\"df -i\")",

@@ -117,7 +117,8 @@ int data_directory_check_wal(const char *data_directory, struct err *err)
     data_directory_follow_links(folder);
     AUTO(folder) wal = folder_of(link.text);
     if (wal.error)
-        return err_set_errno(err, wal.error, "could not open the WAL folder '%s' (is its disk mounted?)", folder);
+        return err_set_errno(err, wal.error, "could not open the WAL folder '%s'%s", folder,
+                             err_is_shortage(wal.error) ? "" : " (is its disk mounted?)");
     while (empty && folder_next(&wal))
         empty = wal.name[0] == '.' || strcmp(wal.name, "lost+found") == 0;
     bool linked = strcmp(link.text, folder) != 0;

@@ -1,6 +1,7 @@
 /* status.c - from facts to pg_status: the timeline of the last record, and the end of WAL on disk. */
 #include "pg/status/status.h"
 
+#include <errno.h>
 #include <stdlib.h>
 #include <sys/stat.h>
 
@@ -89,7 +90,10 @@ void pg_status_read_settings(struct probe *probe)
     const struct path path = settings_file_path(probe->config);
     if (!pg_status_file_changed(path.text, &probe->settings_mtime))
         return;
-    status->conf_present = settings_file_read(probe->config, &status->conf, &probe->settings_written, NULL) == 0;
+    const int failed = settings_file_read(probe->config, &status->conf, &probe->settings_written, NULL);
+    status->conf_present = !failed;
+    if (failed == -(int)ERR_SYSTEM)
+        probe->settings_mtime.tv_nsec = -1; /* so that it is read again */
     settings_file_read_conninfo(probe->config, probe->conninfo);
     if (!status->conf_present)
         status->conf = (struct pg_conf){ 0 };
@@ -290,7 +294,7 @@ static void pg_status_clear_running(struct pg_status *status)
     status->torn_end.at = 0;
     status->stored = (struct stored_wal){ 0 };
     status->needs_wal = false;
-    status->can_rewind_again = false;
+    status->can_rewind_again = status->unreadable = false;
     status->set_aside = SET_ASIDE_NOTHING;
     status->unrecoverable.at = 0;
     status->flushed.at = 0;
@@ -343,6 +347,7 @@ void pg_status_without_server(struct probe *probe)
     status->end_hidden = received_exists(probe->config->data_directory);
     pg_status_read_settings(probe);
     int unreadable = control_read(probe->config->data_directory, &control, &err);
+    const int os_error = unreadable == -(int)ERR_SYSTEM ? errno : 0;
     if (left > 0 && probe->launching) {
         /* It was just started, and has not written postmaster.pid yet: its processes are no orphans. */
         status->state = PG_STARTING;
@@ -352,6 +357,10 @@ void pg_status_without_server(struct probe *probe)
         status->clean = false;
         if (left < 0)
             (void)text_copy(status->problem, sizeof status->problem, err.text);
+    } else if (err_is_shortage(os_error)) {
+        status->state = PG_UNKNOWN;
+        status->clean = false;
+        (void)text_copy(status->problem, sizeof status->problem, err.text);
     } else if (unfinished_read(probe->config, what, &token)) {
         status->state = PG_ABSENT;
         status->can_rewind_again = rewound_is_interrupted(probe->config);
@@ -360,6 +369,7 @@ void pg_status_without_server(struct probe *probe)
         (void)snprintf(status->problem, sizeof status->problem, "an unfinished %s", what);
     } else if (unreadable) {
         status->state = PG_ABSENT;
+        status->unreadable = os_error != 0 && os_error != ENOTDIR;
         (void)text_copy(status->problem, sizeof status->problem, err.text);
     } else {
         status->state = PG_STOPPED;

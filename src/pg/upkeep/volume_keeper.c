@@ -6,6 +6,7 @@
 #include "base/background.h"
 #include "base/clock.h"
 #include "base/disk_child.h"
+#include "base/file.h"
 #include "base/shell.h"
 #include "base/text.h"
 #include "pg/files/clone_paths.h"
@@ -28,6 +29,7 @@
 struct volume_job {
     struct volume_scan scan;
     bool beside_writer; /* the stamps were advancing when it began */
+    bool starved;       /* the host lacked the memory or the descriptors for the scan */
     bool failed;
 };
 
@@ -67,6 +69,7 @@ static void volume_job_read(void *argument)
     volume_stamps_scan(scan);
     for (unsigned i = 0; i < VOLUMES_MAX && volume_job_sees_drop(scan); i++)
         volume_stamps_scan(scan);
+    job->starved = file_host_is_short();
 }
 
 static bool volume_job_advance(void *scan)
@@ -203,6 +206,10 @@ static bool volume_keeper_end_read(struct probe *probe, struct volume_keeper *ke
     if (!background_await(job, keeper->read_at_us + within_us - clock_boot_us()))
         return false;
     keeper->reader = NULL;
+    if (job->starved && job->scan.runs && within_us == BACKGROUND_GLANCE_US) {
+        background_drop(job); /* a routine check keeps what was known */
+        return true;
+    }
     keeper->fixed = job->scan.fixed;
     volume_keeper_advise(keeper, &job->scan);
     if (job->scan.fault != VOLUME_OK)

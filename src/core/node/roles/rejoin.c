@@ -27,8 +27,8 @@ void standby_rejoin_absent(struct node_turn *turn)
 
     if (view->pg.can_rewind_again && view->rejoin != REJOIN_FOLLOW && !(view->rejoin == REJOIN_CLONE && rewind_fails))
         node_rewind_or_clone(turn, ACT_REWIND, WHY_STANDBY_REWIND);
-    else if (view->rejoin == REJOIN_CLONE && view->pg.volumes != VOLUMES_MISSING) /* the volume may only be late */
-        clone_absent(turn);
+    else if (view->rejoin == REJOIN_CLONE && view->pg.volumes != VOLUMES_MISSING && !view->pg.unreadable)
+        clone_absent(turn); /* a missing volume may only be late, and data that cannot be read may be complete */
     else
         node_because_no_data(turn);
 }

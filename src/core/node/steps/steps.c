@@ -53,6 +53,8 @@ void node_because_no_data(struct node_turn *turn)
 {
     if (turn->view->pg.volumes != VOLUMES_COMPLETE)
         node_because(turn, WHY_NO_VOLUME, NULL);
+    else if (turn->view->pg.unreadable)
+        node_because(turn, WHY_UNREADABLE, NULL);
     else
         node_because(turn, turn->other_system ? WHY_OTHER_SYSTEM : WHY_NO_DATA, NULL);
 }
