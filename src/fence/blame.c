@@ -121,6 +121,8 @@ static bool login_names_library(void)
 {
     const ListCell *cell;
 
+    if (!MyProcPort)
+        return false;
     foreach(cell, MyProcPort->guc_options) if (strcasestr(lfirst(cell), "librar")) return true;
     return MyProcPort->cmdline_options && strcasestr(MyProcPort->cmdline_options, "librar");
 }
@@ -174,4 +176,20 @@ bool fence_blames_server(const struct fence_error *error)
             (rule->when != AT_LOGIN || error->at_login) && (rule->when != NOT_NAMED || !client_has_named(error)))
             return true;
     return lacks_directory(error);
+}
+
+bool fence_blames_autovacuum(const struct fence_error *error, bool vacuums)
+{
+    static const char cleaners[] =
+        " autovacuum vacuum vacuumlazy vacuumparallel heapam pruneheap visibilitymap freespace fsmpage multixact bufmgr"
+        " bufpage nbtree nbtpage nbtsearch ginvacuum ginfast ginbtree gistvacuum spgvacuum hash hashovfl hashpage"
+        " brin_pageops brin_revmap ";
+
+    return fence_blames_server(error) || (kind_of(error->code) != OTHER && list_has(cleaners, error->file)) ||
+           (vacuums && error->code == ERRCODE_OUT_OF_MEMORY);
+}
+
+bool fence_blames_options(const struct fence_error *error)
+{
+    return list_has(" guc postgres mbutils ", error->file) || client_has_named(error);
 }

@@ -7,8 +7,10 @@
  *
  * A process that fails may hold any lock, and may have no memory left. So the table has a fixed size, and takes no
  * lock. Two processes may begin a row for the same error at once, which raftmgrd adds up.
+ *
+ * The log hook also passes each message to the parts that watch the server's end, its logins and its own processes.
  */
-#include "fence/parts.h"
+#include "fence/streak.h"
 
 #include <access/xact.h>
 #include <libpq/libpq-be.h>
@@ -26,21 +28,19 @@
 
 static emit_log_hook_type next_emit_log;
 static char *errors_setting;
+static char *failures_setting;
 static bool logged_in;
 static bool hook_has_seen; /* the error that is sent next */
 static int naming_statements;
 static bool changes_files;
 
-/* FNV-1a of all that tells one row from another. 0 marks a row that is being written. */
+/* A hash of all that tells one row from another. 0 marks a row that is being written. */
 static uint64 error_key(const struct fence_error *error)
 {
-    const uint64 prime = UINT64_C(1099511628211);
-    uint64 key = ((uint64)MyDatabaseId << 32 | (uint64)error->code << 2 | (uint64)fence_may_be_provoked(error) << 1 |
-                  error->at_login) *
-                 prime;
+    const uint64 key = fence_hash((uint64)MyDatabaseId << 32 | (uint64)error->code << 2 |
+                                      (uint64)fence_may_be_provoked(error) << 1 | error->at_login,
+                                  error->function);
 
-    for (const char *at = error->function; *at; at++)
-        key = (key ^ (uint8)*at) * prime;
     return Max(key, KEY_OF_REST + 1);
 }
 
@@ -49,20 +49,13 @@ static bool is_recent(int64 at_us, int64 now_us)
     return at_us != 0 && now_us - at_us < QUIET_US;
 }
 
-static bool is_plain(const char *text)
-{
-    while (*text >= ' ' && *text <= '~')
-        text++;
-    return *text == '\0';
-}
-
 /* Once the login has found its database, the name that the client has sent is that of the catalog. */
 static void row_describe(struct fence_error_row *row, const struct fence_error *error)
 {
     (void)snprintf(row->database, sizeof row->database, "%s",
                    OidIsValid(MyDatabaseId) ? MyProcPort->database_name : "");
     (void)snprintf(row->routine, sizeof row->routine, "%s", error->function);
-    (void)snprintf(row->format, sizeof row->format, "%s", is_plain(error->format) ? error->format : "");
+    (void)snprintf(row->format, sizeof row->format, "%s", fence_is_plain(error->format) ? error->format : "");
     row->code = error->code;
     row->os_error = error->os_error;
     row->at_login = error->at_login;
@@ -118,22 +111,38 @@ static void count_error(struct fence_error *error)
         (void)row_add(rest, KEY_OF_REST, now_us);
 }
 
+static void errors_take_report(const ErrorData *report)
+{
+    struct fence_error error = { .level = report->elevel,
+                                 .code = report->sqlerrcode,
+                                 .os_error = report->saved_errno,
+                                 .file = report->filename,
+                                 .function = report->funcname,
+                                 .format = report->message_id,
+                                 .message = report->message ? report->message : "",
+                                 .detail = report->detail ? report->detail : "",
+                                 .context = report->context ? report->context : "",
+                                 .at_login = MyProcPort ? !logged_in : IsInitProcessingMode() };
+
+    fence_crash_note(&error);
+    if (!MyProcPort)
+        fence_background_note(&error);
+    else if (!logged_in)
+        fence_logins_note(&error);
+    if (report->elevel >= ERROR && report->output_to_client) {
+        count_error(&error);
+        hook_has_seen = true;
+    }
+}
+
 /* An error that a parallel worker has passed on has no message_id. */
 static void errors_emit_log(ErrorData *report)
 {
-    if (report->elevel >= ERROR && report->output_to_client && report->message_id && report->filename &&
-        report->funcname) {
-        const int saved = errno;
-        count_error(&(struct fence_error){ .code = report->sqlerrcode,
-                                           .os_error = report->saved_errno,
-                                           .file = report->filename,
-                                           .function = report->funcname,
-                                           .format = report->message_id,
-                                           .message = report->message ? report->message : "",
-                                           .detail = report->detail ? report->detail : "" });
-        hook_has_seen = true;
-        errno = saved;
-    }
+    const int saved = errno;
+
+    if (report->message_id && report->filename && report->funcname)
+        errors_take_report(report);
+    errno = saved;
     if (next_emit_log)
         next_emit_log(report);
 }
@@ -156,12 +165,15 @@ void fence_errors_note_sent(const char *fields, size_t length)
                                            .function = fence_error_field(fields, length, PG_DIAG_SOURCE_FUNCTION),
                                            .format = "",
                                            .message = fence_error_field(fields, length, PG_DIAG_MESSAGE_PRIMARY),
-                                           .detail = fence_error_field(fields, length, PG_DIAG_MESSAGE_DETAIL) });
+                                           .detail = fence_error_field(fields, length, PG_DIAG_MESSAGE_DETAIL),
+                                           .context = "" });
     hook_has_seen = false;
 }
 
 void fence_errors_note_ready(void)
 {
+    if (unlikely(!logged_in))
+        fence_logins_note_success();
     logged_in = true;
     naming_statements = 0;
     changes_files = changes_files && IsTransactionOrTransactionBlock();
@@ -189,13 +201,11 @@ void fence_errors_note_utility(NodeTag statement, int step)
     changes_files = changes_files || !statement_leaves_files(statement);
 }
 
-/* The name of a database may be invalid in the reader's encoding, which would fail its query. So it is in hex. */
 static int row_print(const struct fence_error_row *row, char *to)
 {
-    char database[2 * NAMEDATALEN] = "";
+    char database[2 * NAMEDATALEN];
 
-    for (size_t i = 0; i < NAMEDATALEN - 1 && row->database[i]; i++)
-        (void)snprintf(database + 2 * i, sizeof "ff", "%02x", (uint8)row->database[i]);
+    fence_write_hex(row->database, database);
     return snprintf(to, LINE_BYTES, "%lld\t%lld\t%lld\t%d\t%d\t%s\t%s\t%.*s\t%.*s\t%d\n", (long long)row->count,
                     (long long)row->first_s, (long long)row->last_s, row->at_login, row->os_error,
                     row->code ? unpack_sql_state(row->code) : "", database, FENCE_ROUTINE_SIZE - 1, row->routine,
@@ -218,8 +228,27 @@ static const char *show_errors(void)
     return text;
 }
 
+static const char *show_failures(void)
+{
+    static struct fence_lines lines;
+    const int64 now_us = fence_now_us();
+
+    lines.count = lines.used = 0;
+    lines.text[0] = '\0';
+    fence_background_print(&lines, now_us);
+    fence_logins_print(&lines, now_us);
+    if (lines.count > FENCE_FAILURES_LISTED)
+        (void)snprintf(lines.text + lines.used, FENCE_STREAK_LINE_BYTES, "%c\t%d\n", FENCE_FAILURES_UNLISTED,
+                       lines.count - FENCE_FAILURES_LISTED);
+    return lines.text;
+}
+
 void fence_errors_begin(void)
 {
+    DefineCustomStringVariable(FENCE_FAILURES_SETTING, "Processes and logins that keep failing.", NULL,
+                               &failures_setting, "", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL, NULL,
+                               show_failures);
+    fence_logins_begin();
     DefineCustomStringVariable(FENCE_ERRORS_SETTING, "Recent errors of clients that are the server's fault.", NULL,
                                &errors_setting, "", PGC_INTERNAL, GUC_DISALLOW_IN_FILE | GUC_NO_SHOW_ALL, NULL, NULL,
                                show_errors);

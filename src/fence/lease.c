@@ -97,8 +97,7 @@ static bool page_take(int32 pid)
     return mapped;
 }
 
-/* Reads the start of a file as a text. False: there is none. */
-static bool read_text(const char *path, char *ret_text, size_t size)
+bool fence_read_text(const char *path, char *ret_text, size_t size)
 {
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
@@ -111,14 +110,14 @@ static bool read_text(const char *path, char *ret_text, size_t size)
 
 bool fence_read_role(char ret_role[NAMEDATALEN])
 {
-    return read_text(role_path, ret_role, NAMEDATALEN);
+    return fence_read_text(role_path, ret_role, NAMEDATALEN);
 }
 
 static int32 read_guard_pid(void)
 {
     char text[32];
 
-    return read_text(lock_path, text, sizeof text) ? (int32)strtol(text, NULL, 10) : 0;
+    return fence_read_text(lock_path, text, sizeof text) ? (int32)strtol(text, NULL, 10) : 0;
 }
 
 /* While no guard runs, the last page stays in force: the daemon may still write to it. */
@@ -196,7 +195,7 @@ bool fence_server_shuts_down(void)
 {
     char text[PID_FILE_BYTES];
 
-    if (read_text(PID_FILE, text, sizeof text))
+    if (fence_read_text(PID_FILE, text, sizeof text))
         return strstr(text, "\n" PM_STATUS_STOPPING "\n") != NULL;
     return access(PID_FILE, F_OK) < 0 && errno == ENOENT;
 }

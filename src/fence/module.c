@@ -7,6 +7,7 @@
  * subscriber.c tells a publisher only of rows that the standbys have, and sequence.c does so for a sequence's values.
  * slots.c makes logical slots survive a failover, and copies.c keeps their copies from stopping a standby.
  * errors.c counts the errors that clients get through the server's fault, which blame.c tells from their own.
+ * background.c and logins.c find what keeps failing, and crash.c says why the server ends.
  * buffers.c lists the pages in shared buffers.
  *
  * raftmgrd names the module on the command line of the server, and no file does. So a copy of the data directory, a
@@ -172,6 +173,7 @@ void _PG_init(void)
     fence_slots_begin();
     fence_copies_begin();
     fence_standby_begin();
+    fence_crash_begin(runtime_directory);
     fence_errors_begin();
     fence_buffers_begin();
     fence_port_begin(runtime_directory);

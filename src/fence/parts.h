@@ -13,27 +13,12 @@
 
 #include <stdatomic.h>
 
+#include "fence/blame.h"
 #include "fence/protocol.h"
+#include "fence/rows.h"
+#include "fence/texts.h"
 
 #define FENCE_ADDRESS_SIZE 48
-#define FENCE_ROUTINE_SIZE 48
-#define FENCE_FORMAT_SIZE 128
-
-/* One kind of error in one database. Only the process that begins the row writes the fields that are not atomic. */
-struct fence_error_row {
-    _Atomic uint64 key;
-    _Atomic int64 last_at_us;
-    _Atomic int64 count;
-    _Atomic int64 first_s; /* wall clock */
-    _Atomic int64 last_s;
-    int code;
-    int os_error;
-    bool at_login;
-    bool unprovoked;
-    char database[NAMEDATALEN];
-    char routine[FENCE_ROUTINE_SIZE];
-    char format[FENCE_FORMAT_SIZE];
-};
 
 /* Memory that all processes of one server share. */
 struct fence_shared {
@@ -58,6 +43,16 @@ struct fence_shared {
     char refused_name[NAMEDATALEN];
 
     struct fence_error_row errors[FENCE_ERROR_ROWS]; /* errors.c. The last row counts what has no other */
+
+    _Atomic bool crashed;                                   /* crash.c has a reason */
+    struct fence_process_row processes[FENCE_PROCESS_ROWS]; /* background.c, by MyBackendType */
+
+    /* logins.c */
+    _Atomic int64 login_failed_us; /* when a login has last failed, or was seen to wait */
+    _Atomic int64 waiting_counted_us;
+    struct fence_streak new_logins; /* that have no row, and have met a service that is out of order */
+    _Atomic int new_logins_method;
+    struct fence_login_row logins[FENCE_LOGIN_ROWS];
 };
 
 extern struct fence_shared *fence_shared;
@@ -81,6 +76,9 @@ bool fence_lease_is_overdue(void);
 
 /* Sleeps between two looks at the lease, the longer the longer the wait has lasted. */
 void fence_lease_sleep(int64 since_us);
+
+/* Reads the start of a file as a text. False: there is none. */
+bool fence_read_text(const char *path, char *ret_text, size_t size);
 
 /* The role with which raftmgrd connects. False: no daemon has named it. */
 bool fence_read_role(char ret_role[NAMEDATALEN]);
@@ -129,21 +127,12 @@ void fence_errors_note_ready(void);
 /* A utility statement begins (step 1), or has succeeded (step -1). */
 void fence_errors_note_utility(NodeTag statement, int step);
 
-/* --- blame.c --- */
+/* --- crash.c --- */
 
-/* No text is NULL. `message` and `detail` may contain what a client has sent, and must not be kept. */
-struct fence_error {
-    int code;
-    int os_error;
-    const char *file, *function, *format, *message, *detail;
-    bool at_login;
-    bool names_files;   /* it comes from a statement such as LOAD, in which the client names a file or a locale */
-    bool changes_files; /* its transaction or statement may have created, emptied or dropped a relation */
-};
+void fence_crash_begin(const char *runtime_directory);
 
-bool fence_blames_server(const struct fence_error *error);
-/* Returns whether a file that this error calls short or missing may be so with sound data. */
-bool fence_may_be_provoked(const struct fence_error *error);
+/* Any process logs a message. */
+void fence_crash_note(const struct fence_error *error);
 
 /* --- port.c --- */
 

@@ -88,6 +88,26 @@ static inline bool fence_local_slots_are_valid(const char *list)
 #define FENCE_ERROR_ROWS 32
 
 /*
+ * What keeps failing, the gravest first. Each line has these fields, separated by tabs: one of the letters below, the
+ * count, the first time in seconds since 1970, errno, the SQLSTATE, the process or the role in hex, the database in
+ * hex, and the format string of the message. Modules of 0.9.0 and earlier lack this setting.
+ */
+#define FENCE_FAILURES_SETTING "raftmgr.failures"
+#define FENCE_FAILURES_REVISION 3
+#define FENCE_FAILURES_LISTED 8
+#define FENCE_PROCESS_FAILS 'p'
+#define FENCE_LOGINS_FAIL 'f'    /* through the server's fault */
+#define FENCE_LOGINS_REFUSED 'r' /* for any reason. Without a role: none of them has succeeded before */
+#define FENCE_LOGINS_WAIT 'w'
+#define FENCE_FAILURES_UNLISTED '+' /* this line has only a count, of the lines that are left out */
+
+/*
+ * In the runtime directory, from the moment at which a server must end for an error: the number of its postmaster,
+ * errno, and the format string of a message, separated by tabs.
+ */
+#define FENCE_CRASH_FILE "fence-crash"
+
+/*
  * The pages in FENCE_BUFFERS_AT_ONCE shared buffers, from the one that the session has set: the bytes of a struct for
  * each, in hex. Behind the last buffer it is FENCE_BUFFERS_END. Modules of 0.9.0 and earlier lack these settings.
  */

@@ -81,6 +81,7 @@ struct manager {
     int64_t as_written_us;                  /* when a status query last showed the settings as raftmgr wrote them */
     char problems[SOURCE_COUNT][TEXT_SIZE]; /* by source; "": none */
     struct held_stop held_stop;
+    struct crashes crashes;
     struct pg_result failed_action; /* the newest one, until an action succeeds; then its code is 0 */
     struct upstream_trials upstreams;
     struct source_looks looks;

@@ -10,6 +10,7 @@
 #include "core/node/observe/observe.h"
 #include "core/node/report/report.h"
 #include "core/node/report/wal_report.h"
+#include "core/problems/failures.h"
 #include "core/problems/mentions.h"
 #include "core/wal/skipped.h"
 
@@ -431,5 +432,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     problems_of_membership(manager, problems);
     manager_list_refusals(manager, problems);
     problems_of_differences(manager, problems);
+    crashes_list_problems(&manager->crashes, pg->at_us, problems);
+    if (pg->module.failures)
+        failures_list_problems(pg->module.failures, problems);
     manager_list_client_errors(manager, problems);
 }

@@ -458,6 +458,8 @@ void manager_build_report(struct manager *manager, int64_t now_us)
     report_progress(manager, &report->copy);
     (void)text_copy(report->waiting, sizeof report->waiting,
                     manager->node_plan.waiting[0] ? manager->node_plan.waiting : why_text(manager->node_plan.why));
+    if (report->trouble == TROUBLE_STOPPED && manager->crashes.is_down)
+        (void)text_print(report->waiting, sizeof report->waiting, CRASH_NAMED "%s", manager->crashes.last.reason);
     manager_report_collations(manager, report);
     if (manager->protection)
         traits_report_value(&report->traits, TRAIT_PROTECTION, PROTECTION_TRAIT, manager->protection);

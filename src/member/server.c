@@ -107,9 +107,20 @@ static void note_receiving(struct manager *manager)
             manager_problem(manager, SOURCE_ACTION, "");
 }
 
+/* Returns whether the running action may end the server. The others only talk to it. */
+static bool acts_on_process(const struct node_view *node)
+{
+    const enum act_kind kind = node->acting;
+
+    return kind != ACT_NONE && kind != ACT_CONFIGURE && kind != ACT_SLOTS && kind != ACT_CHECKPOINT &&
+           kind != ACT_RECEIVE && !act_is_errand(kind);
+}
+
 void manager_pg_status(struct manager *manager, const struct pg_status *seen, int64_t now_us)
 {
     bool foreign_before = manager->node.foreign_walsender_again;
+    const bool may_kill = acts_on_process(&manager->node) || manager->node.guard_due_us != 0;
+    const bool runs = seen->state == PG_STARTING || seen->state == PG_STANDBY || seen->state == PG_PRIMARY;
 
     note_state(manager, seen);
     note_config_error(manager, seen);
@@ -123,6 +134,7 @@ void manager_pg_status(struct manager *manager, const struct pg_status *seen, in
     manager_read_marks(manager, seen);
     node_observe_status(&manager->node, &manager->cluster, seen, now_us);
     manager->observes = false;
+    crashes_observe(&manager->crashes, &seen->crash, may_kill || manager->node.stopped_for_lease, runs, now_us);
     note_high_water(manager);
     if (manager->node.foreign_walsender_again && !foreign_before)
         note_foreign_walsender(manager);

@@ -15,6 +15,8 @@
 #include "view/source_view.h"
 
 #define LOST_CLUSTER_US INT64_C(60000000)
+#define FAILOVERS_RECENT_US INT64_C(3600000000)
+#define FAILOVERS_REPEATED 3
 #define CHANGES_SINCE_0_3                                                                                              \
     "\"restore --to\" uses the server's time zone, synchronous_commit = off or local in postgresql.conf has no "       \
     "effect, an import keeps archiving and durability if its file lacks them, and "
@@ -451,6 +453,24 @@ static void overview_note_compatibility(struct overview *overview)
                   compatibility_name(value), changes[value]);
 }
 
+static void overview_note_failovers(struct overview *overview)
+{
+    struct records records = records_since(overview->cluster, 0);
+    int64_t first_us = 0;
+    uint32_t count = 0;
+
+    for (const struct record *record; (record = records_take_newest(&records));) {
+        if (record->kind != RECORD_FAILOVER_PROMOTE || overview->facts->wall_us - record->wall_us > FAILOVERS_RECENT_US)
+            continue;
+        first_us = record->wall_us;
+        count++;
+    }
+    if (count >= FAILOVERS_REPEATED)
+        notes_add(&overview->notes, PROBLEM_FAILOVERS_REPEAT,
+                  "repeated failovers: there were %" PRIu32 " since %s. The cluster's events have their reasons", count,
+                  moment_text(first_us).text);
+}
+
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
@@ -460,6 +480,7 @@ static void overview_add_notes(struct overview *overview)
                   failure->text);
     if (!cluster_follows(overview->cluster))
         silences_add_notes(overview->facts, &overview->notes);
+    overview_note_failovers(overview);
     source_view_add_notes(overview);
     overview_note_compatibility(overview);
     for (uint32_t i = 0; i < overview->member_count; i++) {

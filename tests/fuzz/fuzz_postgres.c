@@ -13,6 +13,7 @@
 #include "pg/files/settings_text.h"
 #include "pg/files/wal.h"
 #include "pg/status/client_errors.h"
+#include "pg/status/failure_lines.h"
 #include "pg/status/log_formats.h"
 #include "pg/status/wal_end.h"
 
@@ -145,6 +146,7 @@ static void read_others(enum form form, const char *text, const uint8_t *bytes, 
     static struct history history;
     static struct postmaster_file postmaster;
     static struct client_errors errors;
+    static struct server_failures failures;
     AUTO(buf) lines = { .max = RESULT_MAX };
     char reason[TEXT_SIZE];
     struct control control;
@@ -165,6 +167,7 @@ static void read_others(enum form form, const char *text, const uint8_t *bytes, 
     } else if (form == FORM_OUTPUT) {
         (void)wal_end_parse(text, &lsn);
         client_errors_parse(text, &errors);
+        failure_lines_parse(text, &failures);
         refusal_text(text, "role", "database", reason, sizeof reason);
     }
 }

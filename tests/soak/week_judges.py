@@ -32,6 +32,7 @@ TRUE_WARNINGS = re.compile("unlogged|it is the only synchronous standby")
 SUBSCRIBERS_SENDER = "(walsender repmgr app "   # its title. The other consumers log in as postgres
 PARAMETER = "max_connections"
 LATE = ("slot_unused", "slot_invalidated")
+AFTER_FAULTS = ("postgres_keeps_crashing", "process_keeps_failing")   # they outlast the faults that the play has staged
 ABANDONED = "slot_copy_abandoned"
 FOLLOWED_NOTES = (ABANDONED, "parameter_left_higher")   # the operator always runs their commands
 
@@ -132,7 +133,8 @@ def alarm(play, cluster, work, harmed, expected=()):
     def untrue():
         return [row for row in Sight(cluster).problems
                 if not (cluster.down and row["node_id"] == cluster.down.number) and
-                key_of(row) not in play.given_up and row["name"] not in expected and not is_true(play, row, harmed) and
+                key_of(row) not in play.given_up and row["name"] not in (*expected, *AFTER_FAULTS) and
+                not is_true(play, row, harmed) and
                 not (PARAMETER in row["text"] and PARAMETER in work.announced)]
     false = remaining(play, "named", untrue)
     if any(row["passes"] for row in false):
@@ -161,7 +163,7 @@ def all_clear(play, cluster, what):
     def amiss():
         play.follow_commands(cluster, lambda row: row["name"] in LATE)     # status names these late, and in batches
         sight = Sight(cluster)
-        known = [row for row in sight.problems if key_of(row) in play.given_up]
+        known = [row for row in sight.problems if key_of(row) in play.given_up or row["name"] in AFTER_FAULTS]
         return sight.exit_status != 0 and (not known or len(known) < len(sight.problems)) and sight
     if sight := remaining(play, "alarm", amiss):
         play.complain("alarm", f"after {what} and all remedies, status on {sight.node.host.name} exits with {sight.exit_status}:"

@@ -7,6 +7,7 @@
 #include "base/path.h"
 #include "cli/control.h"
 #include "cli/show/status_parts.h"
+#include "core/problems/problem_table.h"
 
 static void print_changes(const struct why_reply *answer, const struct status *status, const struct page *page)
 {
@@ -37,6 +38,18 @@ static void print_changes(const struct why_reply *answer, const struct status *s
                  status->source.given ? "" : " They are in the table repmgr.events.");
     if (status->silence.replaced.given)
         page_put(page, PAGE_WARNING, "", "%s", status->silence.replaced.text);
+}
+
+/* The events above are those of the last failover alone, and may have come before the reason of a crash was known. */
+static void print_crashes(const struct status *status, const struct page *page)
+{
+    EACH (problem, status->named_problems) {
+        const enum problem_name name = problem_find_name(problem->name);
+        if (name == PROBLEM_POSTGRES_KEEPS_CRASHING)
+            page_put(page, PAGE_WARNING, "", "%s: %s", status_node_name(status, problem->node_id).text, problem->text);
+        else if (name == PROBLEM_POSTGRES_CRASHED || name == PROBLEM_FAILOVERS_REPEAT)
+            page_put(page, PAGE_WARNING, "", "%s", problem->text);
+    }
 }
 
 static void print_outage(const struct why_outage *outage, const struct page *page)
@@ -118,6 +131,7 @@ void why_text_print(const struct why_reply *answer, const struct page *page)
                  "This node does not receive the decisions of the other members. They may have changed the primary or "
                  "the synchronous standbys.");
     print_changes(answer, status, page);
+    print_crashes(status, page);
     print_outage(&answer->outage, page);
     if (status->source.given)
         status_print_source(status, page);

@@ -21,16 +21,18 @@ enum module_output {
 };
 
 struct client_errors;
+struct server_failures;
 
 struct module_status {
     enum module_state state;
     enum module_output output;
-    bool outdated;                      /* it is of an earlier release, which behaves differently */
-    bool renewable;                     /* outdated or PENDING, and a restart would load that of this release */
-    uint32_t grace_ms;                  /* how long a primary with it may outlive its lease */
-    char problem[TEXT_SIZE];            /* FAILED, or outdated and not renewable: why */
-    struct walsender_status refused;    /* pid, name and address of a foreign connection that it has just refused */
-    const struct client_errors *errors; /* NULL: they are not counted, or no session answers */
+    bool outdated;                          /* it is of an earlier release, which behaves differently */
+    bool renewable;                         /* outdated or PENDING, and a restart would load that of this release */
+    uint32_t grace_ms;                      /* how long a primary with it may outlive its lease */
+    char problem[TEXT_SIZE];                /* FAILED, or outdated and not renewable: why */
+    struct walsender_status refused;        /* pid, name and address of a foreign connection that it has just refused */
+    const struct client_errors *errors;     /* NULL: they are not counted, or no session answers */
+    const struct server_failures *failures; /* likewise */
 };
 
 /* The server has the module of this release, which also protects subscriptions, sequences and logical slots. */

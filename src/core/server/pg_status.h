@@ -4,6 +4,7 @@
 
 #include "core/data/copy_status.h"
 #include "core/data/volume.h"
+#include "core/problems/crashes.h"
 #include "core/server/module_status.h"
 #include "core/server/reach_status.h"
 #include "core/server/walsender.h"
@@ -146,6 +147,7 @@ struct pg_status {
     struct walsender_status walsenders[MEMBERS_MAX];
     struct standby_room room; /* STANDBY */
     struct module_status module;
+    struct crash crash;
     struct copy_status copy;
     uint32_t unlisted_backups;         /* that the server sends, and for which `copy` has no room */
     int64_t summarizer_fails_since_us; /* the WAL summarizer has had an error then, and has not caught up since; */

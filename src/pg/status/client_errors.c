@@ -58,6 +58,28 @@ static void client_errors_expand(const char *format, int os_error, char text[CLI
     }
 }
 
+void client_errors_describe(const char *format, int os_error, const char *sqlstate,
+                            char ret_text[CLIENT_ERROR_TEXT_SIZE])
+{
+    ret_text[0] = '\0';
+    /* For a missing directory, PostgreSQL's message says that the database does not exist. */
+    if (strchr(format, ' ') && strcmp(sqlstate, "3D000") != 0)
+        client_errors_expand(format, os_error, ret_text);
+    else
+        (void)text_copy(ret_text, CLIENT_ERROR_TEXT_SIZE, client_errors_explain(sqlstate));
+}
+
+void client_errors_read_name(const char *hex, char ret_name[NAME_SIZE])
+{
+    size_t i = 0;
+
+    for (; i < NAME_SIZE - 1 && 2 * i + 1 < strlen(hex); i++) {
+        const char digits[] = { hex[2 * i], hex[2 * i + 1], '\0' };
+        ret_name[i] = (char)strtol(digits, NULL, HEX);
+    }
+    ret_name[i] = '\0';
+}
+
 enum routine_work {
     WORK_OTHER,
     WORK_READS_PAGE,    /* it verifies the header and the checksum of a page that it has read */
@@ -131,17 +153,11 @@ static bool client_errors_read_line(char *line, struct client_error *ret_error)
                                         .at_login = fields[AT_LOGIN][0] == '1' };
     (void)text_copy(ret_error->sqlstate, sizeof ret_error->sqlstate, fields[SQLSTATE]);
     (void)text_copy(ret_error->routine, sizeof ret_error->routine, fields[ROUTINE]);
-    for (size_t i = 0; i < sizeof ret_error->database - 1 && 2 * i + 1 < strlen(fields[DATABASE]); i++) {
-        const char digits[] = { fields[DATABASE][2 * i], fields[DATABASE][2 * i + 1], '\0' };
-        ret_error->database[i] = (char)strtol(digits, NULL, HEX);
-    }
+    client_errors_read_name(fields[DATABASE], ret_error->database);
     database_name_make_plain(ret_error->database);
     ret_error->damage_s = client_errors_show_damage(fields) ? ret_error->last_s : 0;
-    /* For a missing directory, PostgreSQL's message says that the database does not exist. */
-    if (strchr(fields[FORMAT], ' ') && strcmp(ret_error->sqlstate, "3D000") != 0)
-        client_errors_expand(fields[FORMAT], (int)strtol(fields[OS_ERROR], NULL, 10), ret_error->text);
-    else
-        (void)text_copy(ret_error->text, sizeof ret_error->text, client_errors_explain(ret_error->sqlstate));
+    client_errors_describe(fields[FORMAT], (int)strtol(fields[OS_ERROR], NULL, 10), ret_error->sqlstate,
+                           ret_error->text);
     return ret_error->count > 0;
 }
 

@@ -14,7 +14,11 @@ static void log_formats_put_line(struct buf *ret, const char *severity, const ch
         return;
     buf_add(ret, severity);
     buf_put(ret, ":  ", 3);
-    buf_add(ret, message);
+    for (; *message; message++) {
+        buf_put(ret, message, 1);
+        if (*message == '\n')
+            buf_put(ret, "\t", 1); /* as in an ordinary log */
+    }
     buf_put(ret, "\n", 1);
 }
 

@@ -17,6 +17,9 @@ enum log_meaning {
     LOG_MEANS_CONFIG,      /* a configuration file is at fault, and an earlier line says why */
     LOG_MEANS_CONNINFO,    /* a connection string cannot be parsed */
     LOG_MEANS_LOGIN,       /* a login is refused */
+    LOG_MEANS_READY,       /* a server has begun to accept connections */
+    LOG_MEANS_SIGNAL,      /* a signal has ended a process of the server, and its number follows */
+    LOG_MEANS_STATEMENT,   /* the statement of that process follows */
     /* The data has more than a setting allows: */
     LOG_MEANS_PREPARED,
     LOG_MEANS_LOCKS,

@@ -10,9 +10,7 @@
 #define NO_WAL_EVERY_US 5000000 /* and again after so long */
 
 struct log_search {
-    struct probe probe; /* only the fields that server_log.h needs, which point to the next two */
-    struct pg_config config;
-    char bindir[PATH_SIZE];
+    struct log_source source;
     off_t from; /* the size of the collector's log when WAL ceased to come */
     char reason[TEXT_SIZE];
     bool names_wal;
@@ -24,7 +22,7 @@ static void no_wal_measure_log(void *job)
 {
     struct log_search *search = job;
 
-    search->from = server_log_size(&search->probe);
+    search->from = server_log_size(&search->source.probe);
     search->reason[0] = '\0';
     search->names_wal = false;
     search->segment.at = 0;
@@ -37,14 +35,14 @@ static void no_wal_read_log(void *job)
     struct wal_name name;
     uint64_t segment_bytes;
 
-    search->names_wal =
-        server_log_reason_without_wal(&search->probe, search->from, search->reason, sizeof search->reason, &name);
-    if (!name.text[0] || wal_segment_bytes(search->config.data_directory, &segment_bytes, NULL) < 0 ||
+    search->names_wal = server_log_reason_without_wal(&search->source.probe, search->from, search->reason,
+                                                      sizeof search->reason, &name);
+    if (!name.text[0] || wal_segment_bytes(search->source.config.data_directory, &segment_bytes, NULL) < 0 ||
         !wal_file_position(name.text, segment_bytes, &search->segment))
         search->segment.at = 0;
-    search->lacked = search->probe.status.timeline;
+    search->lacked = search->source.probe.status.timeline;
     while (search->lacked.no == 1 ||
-           (search->lacked.no != 0 && history_exists(search->config.data_directory, search->lacked)))
+           (search->lacked.no != 0 && history_exists(search->source.config.data_directory, search->lacked)))
         search->lacked.no++;
 }
 
@@ -52,13 +50,7 @@ static void no_wal_start(const struct probe *probe, background_fn *run)
 {
     struct log_search *search = probe->log_search;
 
-    search->config = *probe->config;
-    (void)text_copy(search->bindir, sizeof search->bindir, probe->bindir);
-    search->probe.config = &search->config;
-    search->probe.bindir = search->bindir;
-    search->probe.log_from = probe->log_from;
-    search->probe.status.programs_major = probe->status.programs_major;
-    search->probe.status.timeline = probe->status.timeline;
+    server_log_copy_source(probe, &search->source);
     background_start(search, run);
 }
 

@@ -556,6 +556,7 @@ void probe_end(struct probe *probe)
     background_drop(probe->older_wal);
     background_drop(probe->fence_library.search);
     background_drop(probe->log_search);
+    background_drop(probe->crash_search);
     upstream_history_forget(&probe->upstream_history);
     background_drop(probe->wal_watch.temporary);
     background_drop(probe->login_files);

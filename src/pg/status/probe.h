@@ -126,8 +126,9 @@ struct probe {
     uint64_t postmaster_loaded;           /* like settings_loaded, but never from a standby's open session */
     char conninfo[SETTINGS_CONNINFO_MAX]; /* primary_conninfo in the settings file */
     struct timespec settings_mtime;
-    int64_t check_log_at_us;       /* when to search the log for the reason why no WAL comes; 0: WAL comes */
-    struct log_search *log_search; /* the background job of no_wal_find_reason() */
+    int64_t check_log_at_us;           /* when to search the log for the reason why no WAL comes; 0: WAL comes */
+    struct log_search *log_search;     /* the background job of no_wal_find_reason() */
+    struct crash_search *crash_search; /* that of crash_watch_note_end(); NULL: none runs */
     struct upstream_history upstream_history;
     struct lsn replayed_before;      /* in the last status */
     struct timeline newest_timeline; /* standby: its WAL goes up to this one, as known since the postmaster started */

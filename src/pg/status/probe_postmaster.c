@@ -10,6 +10,7 @@
 #include "base/linux.h"
 #include "guard/process.h"
 #include "pg/connections/postmaster.h"
+#include "pg/status/crash_watch.h"
 #include "pg/status/health.h"
 #include "pg/status/status.h"
 #include "pg/status/wal_end.h"
@@ -65,6 +66,7 @@ static void probe_postmaster_died(uv_poll_t *handle, int status, int events)
 
     (void)status;
     (void)events;
+    crash_watch_note_end(probe);
     if (probe->ending_until_us != 0)
         probe->ending_until_us = clock_boot_us() + LOGGER_US;
     if (probe->child != probe->postmaster.pid)

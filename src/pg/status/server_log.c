@@ -9,6 +9,8 @@
 #include "pg/status/server_log.h"
 #include "pg/connections/programs.h"
 
+#include <signal.h>
+#include <stdlib.h>
 #include <sys/stat.h>
 
 #include "base/discreet.h"
@@ -27,6 +29,17 @@
 #define TIMELINE_DIGITS 8
 #define ORIGINS_MAJOR 18                    /* from this version on replication origins have a limit of their own */
 #define ROOM_BYTES (64 * UINT64_C(1048576)) /* recovery needs at least this */
+
+void server_log_copy_source(const struct probe *probe, struct log_source *ret)
+{
+    ret->config = *probe->config;
+    (void)text_copy(ret->bindir, sizeof ret->bindir, probe->bindir);
+    ret->probe.config = &ret->config;
+    ret->probe.bindir = ret->bindir;
+    ret->probe.log_from = probe->log_from;
+    ret->probe.status.programs_major = probe->status.programs_major;
+    ret->probe.status.timeline = probe->status.timeline;
+}
 
 struct path server_log_path(const struct probe *probe)
 {
@@ -98,25 +111,55 @@ static const struct log_format *server_log_collector_path(const struct probe *pr
     return NULL;
 }
 
-/* Reads up to the first log that names a reason. The logging collector's file is read from `from` on. */
-static void server_log_read(const struct probe *probe, off_t from, struct server_log *log)
+/* Reads the end of the logging collector's file, from `from` on. Returns false if there is no such file. */
+static bool server_log_read_collector(const struct probe *probe, off_t from, struct server_log *log)
 {
-    struct path path = server_log_path(probe);
+    struct path path;
     AUTO(buf) lines = { .max = 2 * TAIL_BYTES };
 
-    log_words_load(&log->words, probe->bindir, probe->status.programs_major);
-    (void)file_read_end(path.text, probe->log_from, log->tail, sizeof log->tail);
-    server_log_find_reason(log);
-    const struct log_format *format = log->reason ? NULL : server_log_collector_path(probe, &path);
+    const struct log_format *format = server_log_collector_path(probe, &path);
     if (!format)
-        return;
+        return false;
     (void)file_read_end(path.text, from, log->tail, sizeof log->tail);
     if (format->convert) {
         format->convert(log->tail, &lines);
         buf_put_u8(&lines, 0);
         (void)text_copy(log->tail, sizeof log->tail, lines.failed ? "" : (const char *)lines.bytes);
     }
+    return true;
+}
+
+/* Reads up to the first log that names a reason. The logging collector's file is read from `from` on. */
+static void server_log_read(const struct probe *probe, off_t from, struct server_log *log)
+{
+    log_words_load(&log->words, probe->bindir, probe->status.programs_major);
+    (void)file_read_end(server_log_path(probe).text, probe->log_from, log->tail, sizeof log->tail);
     server_log_find_reason(log);
+    if (!log->reason && server_log_read_collector(probe, from, log))
+        server_log_find_reason(log);
+}
+
+/* The failed statement follows the postmaster's line, and may have the same words. Its further lines begin with a tab.
+ */
+int server_log_find_signal(const struct probe *probe)
+{
+    AUTO(server_log) log = { 0 };
+    long signal = 0;
+
+    log_words_load(&log.words, probe->bindir, probe->status.programs_major);
+    if (!server_log_read_collector(probe, 0, &log))
+        (void)file_read_end(server_log_path(probe).text, probe->log_from, log.tail, sizeof log.tail);
+    for (const char *at = log.tail; *at; at += strcspn(at, "\n"), at += *at == '\n') {
+        const size_t length = strcspn(at, "\n");
+        const char *found = log_words_find(&log.words, LOG_MEANS_SIGNAL, at, length);
+        if (*at == '\t' || log_words_find(&log.words, LOG_MEANS_STATEMENT, at, length))
+            continue;
+        if (found)
+            signal = strtol(found + strcspn(found, "0123456789"), NULL, 10);
+        else if (log_words_find(&log.words, LOG_MEANS_READY, at, length))
+            signal = 0;
+    }
+    return signal > 0 && signal < NSIG ? (int)signal : 0;
 }
 
 /*

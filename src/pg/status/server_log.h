@@ -6,12 +6,23 @@
 #include "core/wal/wal_files.h"
 #include "pg/status/probe.h"
 
+/* What a background job needs to call the functions below. */
+struct log_source {
+    struct probe probe; /* only the fields that they read, which point to the next two */
+    struct pg_config config;
+    char bindir[PATH_SIZE];
+};
+
+void server_log_copy_source(const struct probe *probe, struct log_source *ret);
+
 /* The file that the server writes to before its logging collector runs. */
 struct path server_log_path(const struct probe *probe);
 /* The last line of the server's logs that looks like the reason of a failure, without possible secrets; or empty. */
 void server_log_reason(const struct probe *probe, char *text, size_t size);
 /* The same, or else where the log is. */
 void server_log_explain(const struct probe *probe, char *text, size_t size);
+/* The signal by which the last server has lost a process, as its postmaster has logged it; 0: none is named. */
+int server_log_find_signal(const struct probe *probe);
 /* The size of the logging collector's present file. */
 off_t server_log_size(const struct probe *probe);
 /*

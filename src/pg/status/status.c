@@ -18,6 +18,7 @@
 #include "pg/files/unfinished.h"
 #include "pg/files/wal_pages.h"
 #include "pg/files/wal_tail.h"
+#include "pg/status/crash_watch.h"
 #include "pg/status/health.h"
 #include "pg/status/no_wal.h"
 #include "pg/status/recoverable.h"
@@ -47,8 +48,10 @@ static void pg_status_check_module(struct probe *probe)
         module->renewable = installed->found && fence_module_was_left_out(probe->postmaster.pid, &probe->fence_library);
     if (probe->conn)
         module->refused = probe->answer.refused;
-    if (probe->conn && probe->answer.module_counts)
+    if (probe->conn && probe->answer.module_counts) {
         module->errors = &probe->answer.client_errors;
+        module->failures = &probe->answer.failures;
+    }
     if (module->state == MODULE_ON && probe->conn)
         module->output = probe->answer.module_output;
 }
@@ -61,6 +64,7 @@ void pg_status_report(struct probe *probe)
     pg_status_check_module(probe);
     wal_watch_files(&probe->wal_watch, probe->config, status);
     no_wal_find_reason(probe);
+    crash_watch_take_log(probe);
     status->copy = probe->conn ? probe->answer.copy : (struct copy_status){ 0 };
     status->unlisted_backups = probe->conn ? probe->answer.unlisted_backups : 0;
     status->at_us = probe->status_at_us;

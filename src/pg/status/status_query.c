@@ -23,6 +23,7 @@
 #include "pg/files/fence_module.h"
 #include "pg/files/wal_pages.h"
 #include "pg/status/client_errors.h"
+#include "pg/status/failure_lines.h"
 #include "pg/status/wal_watch.h"
 
 #define STATUS_NAME "raftmgr_status"
@@ -87,12 +88,13 @@
     ", current_setting('max_wal_senders')::int - (SELECT count(*) FROM senders"                                        \
     " LEFT JOIN slots ON active_pid = pid WHERE state = 'streaming'"                                                   \
     " AND temporary IS NOT TRUE AND coalesce(slot_name, '') !~ '" SLOT_PATTERN "')) END"
-/* Five columns. The first is NULL if the fence module is not in force. */
+/* Six columns. The first is NULL if the fence module is not in force. */
 #define STATUS_MODULE                                                                                                  \
     "CASE WHEN current_setting('" FENCE_STATE_SETTING "', true) = '" FENCE_ON "' || pg_backend_pid()"                  \
     " THEN current_setting('" FENCE_REFUSED_SETTING "') END"                                                           \
     ", current_setting('" FENCE_OUTPUT_SETTING "', true), current_setting('" FENCE_DISMISSES_SETTING "', true) = 'on'" \
-    ", current_setting('" FENCE_REVISION_SETTING "', true), current_setting('" FENCE_ERRORS_SETTING "', true)"
+    ", current_setting('" FENCE_REVISION_SETTING "', true), current_setting('" FENCE_ERRORS_SETTING "', true)"         \
+    ", current_setting('" FENCE_FAILURES_SETTING "', true)"
 /* The base backups that the server sends. The parameters are phase, total and sent bytes. */
 #define STATUS_BACKUPS                                                                                                 \
     "(SELECT string_agg(concat_ws(E'\\t', pid, param1, greatest(param2, 0), param3"                                    \
@@ -146,6 +148,7 @@ enum {
     COLUMN_MODULE_DISMISSES,
     COLUMN_MODULE_REVISION,
     COLUMN_MODULE_ERRORS,
+    COLUMN_MODULE_FAILURES,
     COLUMN_XID,
     COLUMN_BACKUPS,
     COLUMN_FULL,
@@ -391,6 +394,9 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.module_counts = answer.module_on && revision >= FENCE_ERRORS_REVISION;
     if (answer.module_counts)
         client_errors_parse(status_query_text(rows, COLUMN_MODULE_ERRORS), &answer.client_errors);
+    /* To an earlier module this is a name like any other, which a role's settings could define. */
+    if (answer.module_on && revision >= FENCE_FAILURES_REVISION)
+        failure_lines_parse(status_query_text(rows, COLUMN_MODULE_FAILURES), &answer.failures);
     answer.has_end_command = status_query_truth(rows, COLUMN_END_COMMAND);
     answer.can_rewind = status_query_truth(rows, COLUMN_REWIND);
     answer.room.known = sscanf(status_query_text(rows, COLUMN_ROOM), "%" SCNd32 " %" SCNd32, &answer.room.slots,

@@ -5,7 +5,7 @@
 #include <libpq-fe.h>
 
 #include "base/buf.h"
-#include "core/problems/client_errors.h"
+#include "core/problems/failures.h"
 #include "core/server/instance.h"
 #include "pg/files/parameters.h"
 #include "pg/files/settings_text.h"
@@ -86,6 +86,7 @@ struct status_answer {
     bool module_outdated;
     bool module_counts; /* it has client_errors */
     struct client_errors client_errors;
+    struct server_failures failures;
     uint32_t walsender_count;
     struct walsender_status walsenders[MEMBERS_MAX];
     struct copy_status copy; /* only its backups */

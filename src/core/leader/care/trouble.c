@@ -29,7 +29,10 @@ static const char *trouble_text(const struct report *report)
     };
 
     assert((size_t)report->trouble < ARRAY_LEN(texts));
-    return report->host_stops ? "its host is shutting down" : texts[report->trouble];
+    if (report->host_stops)
+        return "its host is shutting down";
+    return report->trouble == TROUBLE_STOPPED && crash_is_named(report->waiting) ? report->waiting
+                                                                                 : texts[report->trouble];
 }
 
 static void restart_in_place(struct leader_turn *turn, const struct report *report)
