@@ -128,7 +128,7 @@ SIM_OBJECTS = $(call tests,sim) $(SIM_VIEW) $(MEMBER) $(CORE) $(BASE)
 
 # Each C file of the live tests, the demonstration and the measurements is a program of its own.
 HELPER_FILES := $(wildcard tests/live/*.c tests/demo/*.c tests/bench/*.c)
-HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so ids.so)
+HELPERS := $(addprefix $(BUILD)/bin/,$(basename $(notdir $(HELPER_FILES))) disk.so hang.so ids.so shortage.so)
 
 MAN_PAGES := $(sort $(wildcard docs/man/*.[158]))
 HEADERS := $(sort $(call below,src,*.h) $(wildcard tests/*/*.h))
@@ -465,7 +465,7 @@ endef
 $(foreach file,$(HELPER_FILES),$(eval $(call helper_rule,$(file))))
 
 # Preloaded into the servers and daemons of the live tests.
-$(BUILD)/bin/disk.so $(BUILD)/bin/hang.so $(BUILD)/bin/ids.so: $(BUILD)/bin/%.so: tests/preload/%.c src/base/base.h
+$(BUILD)/bin/disk.so $(BUILD)/bin/hang.so $(BUILD)/bin/ids.so $(BUILD)/bin/shortage.so: $(BUILD)/bin/%.so: tests/preload/%.c src/base/base.h
 	@mkdir -p $(@D)
 	$(call says,LD)
 	$(Q)$(CC) $(CSTD) $(WARN) -O1 -fPIC -shared -Isrc -o $@ $<
