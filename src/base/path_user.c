@@ -149,6 +149,11 @@ uid_t path_user_of_config(const char *path)
     return search.user;
 }
 
+bool path_user_is_only_root(const char *path)
+{
+    return path_user_note(&(struct config_search){ 0 }, path);
+}
+
 bool path_user_is_person(uid_t user)
 {
     const struct passwd *usual = getpwnam("postgres");

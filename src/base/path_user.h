@@ -30,6 +30,9 @@ uid_t path_user_owner(const char *path);
  */
 uid_t path_user_of_config(const char *path);
 
+/* Whether nobody but root can change what this path names. */
+bool path_user_is_only_root(const char *path);
+
 /* Whether this is no account of a service. That includes nobody, who stands for a group of writers above. */
 bool path_user_is_person(uid_t user);
 

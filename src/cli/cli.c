@@ -9,6 +9,7 @@
 #include "cli/control.h"
 #include "cli/old_path.h"
 #include "cli/rights/apart.h"
+#include "cli/rights/descriptors.h"
 #include "cli/rights/entry.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
@@ -120,6 +121,9 @@ int cli_load_settings(struct cli *cli, struct err *err)
                            : "let this user read the file, or run rmctl as the user of raftmgrd, or as root");
     }
     entry_finish(cli->config_given, &cli->settings, sign);
+    /* Root's descriptor is closed now, but a report and the worker read the file again. */
+    if (rights_of_root() && descriptors_have_path(cli->config_given))
+        (void)text_copy(cli->config_given, sizeof cli->config_given, cli->config_path);
     known_servers_use(failed ? "" : cli->settings.state_directory);
     return failed ? err_wrap(err, "configuration file '%s'", cli->config_path) : 0;
 }

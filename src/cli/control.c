@@ -16,6 +16,7 @@
 #include "base/moment.h"
 #include "cli/move_record.h"
 #include "cli/revision.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 
 #define CONNECT_WAIT_MS 5000
@@ -84,6 +85,14 @@ static void control_explain_absence(const char *path, char *ret_hint, struct err
                                 : "run rmctl as the user of the daemon, or as root, to see its error");
 }
 
+static void control_hint_for_root(char *ret_hint)
+{
+    (void)snprintf(ret_hint, HINT_SIZE,
+                   "root's command runs as user %u. Give the configuration file and its directories to root, or run "
+                   "rmctl as the user of the daemon",
+                   (unsigned)geteuid());
+}
+
 /* Returns the socket or a negative code. */
 static int control_connect(const char *path, char *ret_hint, struct err *err)
 {
@@ -104,7 +113,9 @@ static int control_connect(const char *path, char *ret_hint, struct err *err)
         }
         (void)close(fd);
         (void)err_set_errno(err, number, "could not reach the local daemon at '%s'", path);
-        if (number == EACCES || number == EPERM)
+        if ((number == EACCES || number == EPERM) && rights_of_root())
+            control_hint_for_root(ret_hint);
+        else if (number == EACCES || number == EPERM)
             (void)snprintf(ret_hint, HINT_SIZE,
                            "run rmctl as the user of the daemon, or as root. Other users may only ask for the status, "
                            "if the setting status_access allows it and they can enter the directory of this socket");
@@ -311,6 +322,9 @@ int control_command(struct cli *cli, const char *name, json_t *arguments, int wa
         failed = control_ask(control_socket_path(&cli->settings, path), name, arguments, wait_ms, ret_result, cli->hint,
                              err);
     }
+    if (failed == -(int)ERR_REFUSED && rights_of_root() &&
+        strcmp(control_socket_path(&cli->settings, path), cli->settings.control_socket) != 0)
+        control_hint_for_root(cli->hint);
     if (strcmp(name, "status") == 0)
         move_record_report(cli, failed ? NULL : *ret_result);
     if (!failed && cli->options.json) {

@@ -402,7 +402,8 @@ static int main_load_settings(struct daemon *daemon, const char *path, bool chec
                     stderr);
     /* Containers and units start the daemon only if this check passes, so the files of HTTP must not fail it. */
     struct http_faults tolerated;
-    failed = check ? node_config_check_host(daemon->config_path, &daemon->settings, main_print_remark, &tolerated, err)
+    failed = check ? node_config_check_host(daemon->config_path, &daemon->settings, HOST_CHECKER_ANYONE,
+                                            main_print_remark, &tolerated, err)
                    : required_files_of_members(&daemon->settings, err);
     /* A member still votes while PostgreSQL cannot be reached. */
     if (failed || (!check && required_files_of_conninfo(&daemon->settings, err) < 0))

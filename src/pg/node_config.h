@@ -40,13 +40,20 @@ struct http_faults {
     bool tls, login;
 };
 
+/* Who checks a host. */
+enum host_checker {
+    HOST_CHECKER_ANYONE,    /* a remark says what this user cannot check */
+    HOST_CHECKER_OF_ROOT,   /* root has started the check, and relies on a whole one */
+    HOST_CHECKER_INSPECTOR, /* the same by node_user_may_inspect(), so it runs only programs of root */
+};
+
 /*
  * What raftmgrd would miss or refuse on this host: the secret, certificates, its address, its directories, conninfo and
- * PostgreSQL's programs. ERR_CONFIG. remark() gets what keeps no daemon from starting, and what this user cannot check.
+ * PostgreSQL's programs. ERR_CONFIG. remark() gets what keeps no daemon from starting.
  * Root becomes the user of raftmgrd, for good.
  */
-int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
-                           struct http_faults *ret_http, struct err *err);
+int node_config_check_host(const char *path, const struct settings *settings, enum host_checker checker,
+                           void (*remark)(const char *text), struct http_faults *ret_http, struct err *err);
 
 /* For the user of raftmgrd: tells what would let other users of this host run commands as that user, and a secret that
  * could be guessed. None of it keeps a daemon from starting. path: of raftmgr.conf. */

@@ -5,6 +5,7 @@
 #include "base/clock.h"
 #include "base/our_file.h"
 #include "base/path.h"
+#include "base/path_user.h"
 #include "base/secret.h"
 #include "base/text.h"
 #include "base/user.h"
@@ -17,6 +18,8 @@
 #include "pg/connections/required_files.h"
 #include "pg/node_config.h"
 #include "pg/node_user.h"
+
+#define CHECK_AS_USER ": give the configuration to root, or run the check as the user of raftmgrd"
 
 typedef void remark_fn(const char *text);
 
@@ -124,7 +127,8 @@ static int host_check_places(const struct settings *settings, struct err *err)
     return 0;
 }
 
-static int host_check_server(const struct settings *settings, remark_fn *remark, struct err *err)
+static int host_check_server(const struct settings *settings, enum host_checker checker, remark_fn *remark,
+                             struct err *err)
 {
     char bindir[PATH_SIZE];
     char text[ERR_TEXT_MAX];
@@ -145,14 +149,22 @@ static int host_check_server(const struct settings *settings, remark_fn *remark,
     int failed = programs_find(settings->pg_bindir, settings->data_directory, bindir, err);
     if (failed || geteuid() == 0) /* root runs no program that the file names */
         return failed;
+    if (checker == HOST_CHECKER_INSPECTOR && !path_user_is_only_root(path_of("%s/pg_ctl", bindir).text))
+        return err_set(err, ERR_CONFIG, "the programs in '%s' are not root's, and so were not checked" CHECK_AS_USER,
+                       bindir);
     failed = programs_version(bindir, &major, err);
     return failed ? failed : programs_match(settings->data_directory, bindir, major, err);
 }
 
-static int host_check_as_user(const char *path, const struct settings *settings, remark_fn *remark,
-                              struct http_faults *ret_http, struct err *err)
+static int host_check_as_user(const char *path, const struct settings *settings, enum host_checker checker,
+                              remark_fn *remark, struct http_faults *ret_http, struct err *err)
 {
     if (geteuid() != 0 && host_find_user(settings) != geteuid()) {
+        if (checker != HOST_CHECKER_ANYONE)
+            return err_set(
+                err, ERR_CONFIG,
+                "user %u cannot check the secret, certificates, directories and programs of user %u" CHECK_AS_USER,
+                (unsigned)geteuid(), (unsigned)host_find_user(settings));
         remark("only root and the user of raftmgrd can check its secret, certificates, directories and programs");
         return 0;
     }
@@ -161,24 +173,26 @@ static int host_check_as_user(const char *path, const struct settings *settings,
     int failed = host_check_net(settings, remark, err);
     if (!failed)
         failed = host_check_places(settings, err);
-    return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, remark, err);
+    return failed || settings->node_kind != NODE_DATA ? failed : host_check_server(settings, checker, remark, err);
 }
 
-static int host_leave_root(const char *path, const struct settings *settings, remark_fn *remark, struct err *err)
+static int host_leave_root(const char *path, const struct settings *settings, remark_fn *remark,
+                           enum host_checker *ret_checker, struct err *err)
 {
     const struct node_user_facts facts = node_user_gather(path, settings, NODE_USER_BY_DATA, true);
-    uid_t user = node_user_choose(&facts);
+    uid_t user = node_user_may_inspect(&facts) ? facts.owner : node_user_choose(&facts);
     struct err problem = { 0 };
 
+    *ret_checker = node_user_may_inspect(&facts) ? HOST_CHECKER_INSPECTOR : HOST_CHECKER_OF_ROOT;
     if (node_user_explain(&facts, path, &problem) < 0)
         remark(problem.text);
     return user == 0 ? 0 : user_become(user, err);
 }
 
-int node_config_check_host(const char *path, const struct settings *settings, void (*remark)(const char *text),
-                           struct http_faults *ret_http, struct err *err)
+int node_config_check_host(const char *path, const struct settings *settings, enum host_checker checker,
+                           void (*remark)(const char *text), struct http_faults *ret_http, struct err *err)
 {
-    int failed = geteuid() == 0 ? host_leave_root(path, settings, remark, err) : 0;
+    int failed = geteuid() == 0 ? host_leave_root(path, settings, remark, &checker, err) : 0;
 
     *ret_http = (struct http_faults){ 0 };
     if (!failed)
@@ -186,7 +200,7 @@ int node_config_check_host(const char *path, const struct settings *settings, vo
     if (!failed)
         failed = required_files_of_conninfo(settings, err);
     if (!failed)
-        failed = host_check_as_user(path, settings, remark, ret_http, err);
+        failed = host_check_as_user(path, settings, checker, remark, ret_http, err);
     if (failed)
         err->code = ERR_CONFIG;
     return failed ? -(int)ERR_CONFIG : 0;

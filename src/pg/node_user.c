@@ -23,6 +23,11 @@ uid_t node_user_choose(const struct node_user_facts *facts)
     return facts->owner != 0 && (facts->changer == 0 || is_vouched_for) ? facts->owner : facts->changer;
 }
 
+bool node_user_may_inspect(const struct node_user_facts *facts)
+{
+    return facts->has_node && node_user_choose(facts) != facts->owner;
+}
+
 static uid_t node_user_named(const char *name)
 {
     const struct passwd *entry = getpwnam(name);
@@ -116,10 +121,10 @@ struct node_user_facts node_user_gather(const char *config, const struct setting
         return facts;
     facts.is_confirmed = node_user_has_daemon(facts.owner, config) || node_user_has_unit(facts.owner, config);
     facts.is_chosen = node_user_is_chosen(facts.changer, is_named);
-    facts.has_node =
-        facts.is_chosen && (!path_user_is_person(facts.owner) ||
-                            node_user_owns_file(facts.owner, our_file_path(OUR_FILE_MEMBER, state).text) ||
-                            (data[0] && node_user_owns_file(facts.owner, path_of("%s/PG_VERSION", data).text)));
+    facts.has_node = (facts.is_chosen || is_named) &&
+                     (!path_user_is_person(facts.owner) ||
+                      node_user_owns_file(facts.owner, our_file_path(OUR_FILE_MEMBER, state).text) ||
+                      (data[0] && node_user_owns_file(facts.owner, path_of("%s/PG_VERSION", data).text)));
     return facts;
 }
 

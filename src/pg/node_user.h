@@ -30,6 +30,9 @@ struct node_user_facts {
 /* Pure. Returns 0 if the node has no other user than root. */
 uid_t node_user_choose(const struct node_user_facts *facts);
 
+/* Pure. Whether the owner was passed over, but may still check the settings, if it runs no code that they name. */
+bool node_user_may_inspect(const struct node_user_facts *facts);
+
 /* is_named: root has named this file, and the program has not only found it in the current directory. */
 struct node_user_facts node_user_gather(const char *config, const struct settings *settings, enum node_user_sign sign,
                                         bool is_named);

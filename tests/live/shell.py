@@ -135,7 +135,7 @@ def under_reaper():
     reaper = os.path.join(build, "bin", "reaper")
     if os.environ.get("RAFTMGR_LIVE_REAPER") != reaper:
         os.execve(reaper, [reaper, sys.executable, "-B"] + sys.argv, {**os.environ, "RAFTMGR_LIVE_REAPER": reaper})
-    for number in (signal.SIGTERM, signal.SIGHUP):
+    for number in (signal.SIGINT, signal.SIGTERM, signal.SIGHUP):    # no program inherits them as ignored either
         signal.signal(number, signal.default_int_handler)
     os.umask(0o022)     # the servers' user must be able to read what root writes for it
     return build

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "base/path.h"
-#include "cli/rights/terminal.h"
+#include "cli/rights/stand_in.h"
 #include "cli/rights/terminal_filter.h"
 
 #define PATIENCE_MS 20000
@@ -22,6 +22,8 @@ struct session {
     pid_t process;
     char shown[4096];
 };
+
+static int other_terminal = -1; /* for the standard error of the next session */
 
 static void session_begin(struct session *session, const char *typed_ahead, int (*command)(void))
 {
@@ -36,8 +38,8 @@ static void session_begin(struct session *session, const char *typed_ahead, int 
     (void)signal(SIGINT, SIG_DFL);
     (void)signal(SIGCHLD, SIG_DFL);
     if (setsid() < 0 || ioctl(session->shell, TIOCSCTTY, 0) < 0 || dup2(session->shell, 0) < 0 ||
-        dup2(session->shell, 1) < 0 || dup2(session->shell, 2) < 0 || close(session->shell) < 0 ||
-        close(session->person) < 0 || terminal_replace(NULL) < 0)
+        dup2(session->shell, 1) < 0 || dup2(other_terminal < 0 ? session->shell : other_terminal, 2) < 0 ||
+        close(session->shell) < 0 || close(session->person) < 0 || stand_in_begin(false, NULL) < 0)
         _exit(99);
     _exit(command());
 }
@@ -169,6 +171,75 @@ static void passes_single_keys(void)
     CU_ASSERT_EQUAL(session_end(&session, "end\n"), W_EXITCODE('q', 0));
 }
 
+static int discards_and_echoes(void)
+{
+    struct termios settings;
+
+    if (tcgetattr(STDIN_FILENO, &settings) < 0 || tcsetattr(STDIN_FILENO, TCSAFLUSH, &settings) < 0 ||
+        dprintf(STDOUT_FILENO, "word: ") < 0)
+        return 1;
+    return echoes_line();
+}
+
+static void discards_typed_ahead(void)
+{
+    struct session session;
+
+    session_begin(&session, "next command\n", discards_and_echoes);
+    CU_ASSERT(session_shows(&session, "word: "));
+    session_type(&session, "yes\n");
+    CU_ASSERT(session_shows(&session, "got 4 yes"));
+    CU_ASSERT_EQUAL(session_end(&session, "end\n"), 0);
+}
+
+/* As a clone does, it outlives the signal, and reports how its program has ended. */
+static int waits_for_program(void)
+{
+    int status = 0;
+    pid_t program = fork();
+
+    if (program == 0)
+        _exit(poll(NULL, 0, PATIENCE_MS));
+    (void)signal(SIGTERM, SIG_IGN);
+    (void)dprintf(STDOUT_FILENO, "begun\n");
+    return waitpid(program, &status, 0) == program && WIFSIGNALED(status) ? WTERMSIG(status) : 0;
+}
+
+static void passes_signal_of_group(void)
+{
+    struct session session;
+
+    session_begin(&session, "", waits_for_program);
+    CU_ASSERT(session_shows(&session, "begun"));
+    CU_ASSERT_EQUAL(kill(-session.process, SIGTERM), 0);
+    CU_ASSERT_EQUAL(session_end(&session, "end\n"), W_EXITCODE(SIGTERM, 0));
+}
+
+static int prints_both(void)
+{
+    return dprintf(STDERR_FILENO, "error \033[6n\n") < 0 || dprintf(STDOUT_FILENO, "output\n") < 0;
+}
+
+static void keeps_terminals_apart(void)
+{
+    struct session session;
+    struct session other = { .person = posix_openpt(O_RDWR | O_NOCTTY) };
+
+    session_begin(&session, "", prints_both);
+    CU_ASSERT(session_shows(&session, "error ?[6n\r\noutput"));
+    CU_ASSERT_EQUAL(session_end(&session, "end\n"), 0);
+    CU_ASSERT_FATAL(other.person >= 0 && unlockpt(other.person) == 0);
+    other_terminal = open(ptsname(other.person), O_RDWR | O_NOCTTY);
+    session_begin(&session, "", prints_both);
+    CU_ASSERT(session_shows(&other, "error ?[6n"));
+    CU_ASSERT(session_shows(&session, "output"));
+    CU_ASSERT_PTR_NULL(strstr(session.shown, "error"));
+    CU_ASSERT_EQUAL(session_end(&session, "end\n"), 0);
+    (void)close(other.person);
+    (void)close(other_terminal);
+    other_terminal = -1;
+}
+
 static void filters_sequences(void)
 {
     static const char *const rows[][2] = {
@@ -198,6 +269,9 @@ static const struct unit_test tests[] = {
       takes_only_wanted_lines },
     { "a password is not shown, Ctrl-C ends the command, and the echo returns", hides_password_and_passes_ctrl_c },
     { "a line editor gets each key at once", passes_single_keys },
+    { "a prompt discards what was typed ahead", discards_typed_ahead },
+    { "a signal to the caller's process group reaches the command's programs", passes_signal_of_group },
+    { "errors keep their order, or their own terminal", keeps_terminals_apart },
     { "sequences that make a terminal answer are defused, also in pieces", filters_sequences },
 };
 

@@ -7,6 +7,7 @@
 #include "base/file.h"
 #include "base/text.h"
 #include "cli/clone/clone_call.h"
+#include "cli/ending_signals.h"
 #include "cli/say.h"
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
@@ -217,11 +218,7 @@ static void clone_copy_note_signal(int number)
  * rmctl drops the slot. A signal to rmctl alone does not interrupt the copy. */
 static void clone_copy_outlive_signals(void)
 {
-    struct sigaction action = { .sa_handler = clone_copy_note_signal, .sa_flags = SA_RESTART };
-
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGHUP, &action, NULL);
+    ending_signals_catch(clone_copy_note_signal, SA_RESTART);
 }
 
 /* While pg_basebackup does not run, the signal only reaches rmctl. */

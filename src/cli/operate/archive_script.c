@@ -11,6 +11,7 @@
 #include "base/user.h"
 #include "cli/host/system.h"
 #include "cli/rights/apart.h"
+#include "cli/rights/descriptors.h"
 #include "cli/rights/environment.h"
 #include "cli/rights/given_path.h"
 #include "cli/rights/rights.h"
@@ -57,6 +58,7 @@ static int run_here_as_root(void *context, struct buf *ret, struct err *err)
 
     (void)ret;
     environment_forget_root(false);
+    descriptors_withhold_input();
     if (chdir(given.text) < 0) {
         /* On NFS, only the owner may be able to enter it. */
         uid_t owner = errno == EACCES ? path_user_owner(given.text) : 0;

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "cli/ending_signals.h"
 #include "cli/say.h"
 
 #define TEXTS 2 /* the signal may come while the next text is being written */
@@ -28,16 +29,13 @@ static void interrupted_by(int number)
 static void interrupted_set(const char *what, const struct advice *advice)
 {
     static unsigned next;
-    struct sigaction action = { .sa_handler = interrupted_by, .sa_flags = (int)SA_RESETHAND };
     char *text = texts[next++ % TEXTS];
     char *lines = what[0] ? say_format(SAY_WARNING, what, advice) : NULL;
 
     (void)text_copy(text, sizeof texts[0], lines ? lines : "");
     free(lines);
     current = text;
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
-    (void)sigaction(SIGHUP, &action, NULL);
+    ending_signals_catch(interrupted_by, (int)SA_RESETHAND);
 }
 
 void interrupted_say(const char *format, ...)

@@ -63,24 +63,27 @@ static bool password_read_variable(const char *name, char text[TEXT_BYTES])
     return value && value[0] && text_copy(text, TEXT_BYTES, value);
 }
 
-/* Warns if a container with a new volume would get another password. Each one has one of these variables. */
-static void password_warn_in_container(const char *password)
+/* Whether a container with a new volume would get another password. Each one has one of these variables. */
+static bool password_differs_in_container(const char *password)
 {
     char value[TEXT_BYTES] = "";
 
     if (!password_read_variable("REPMGR_PRIMARY_HOST", value) && !getenv("RAFTMGR_CONTAINER"))
-        return;
+        return false;
     bool same = password_read_variable("REPMGR_PASSWORD", value) && strcmp(value, password) == 0;
     explicit_bzero(value, sizeof value);
-    if (same)
-        return;
+    return !same;
+}
+
+static void password_warn_in_container(const char *password)
+{
     say(SAY_WARNING, "a container with a new volume cannot join until REPMGR_PASSWORD has the new password. With the "
                      "Helm chart, that is repmgr-password in a Secret: see \"Containers\" in the manual");
     if (!password[0])
         say(SAY_HINT, "the generated password is the last field in /etc/raftmgr/pgpass on each data node");
 }
 
-static void password_tell(const json_t *result, const char *password)
+static void password_tell(const json_t *result, const char *password, bool container_differs)
 {
     const char *user = result_text(result, "user");
 
@@ -95,7 +98,8 @@ static void password_tell(const json_t *result, const char *password)
             advice_anywhere("rmctl role password -U %s", shell_word(result_text(result, "replication_user")).text),
             "the replication user keeps its password. To change it, run");
     say(SAY_HINT, "other programs that log in as this role need it too");
-    password_warn_in_container(password);
+    if (container_differs)
+        password_warn_in_container(password);
 }
 
 int run_role_password(struct cli *cli, struct err *err)
@@ -105,6 +109,7 @@ int run_role_password(struct cli *cli, struct err *err)
     json_auto_t *result = NULL;
 
     int failed = options->arguments[0] ? password_read(options->arguments[0], password, err) : 0;
+    const bool container_differs = password_differs_in_container(password); /* its file may be root's alone */
     json_t *arguments =
         failed ? NULL
                : json_pack("{s:s, s:s*, s:s*, s:s*, s:b, s:b, s:i}", "password", password, "user", options->username,
@@ -115,7 +120,7 @@ int run_role_password(struct cli *cli, struct err *err)
     if (!failed)
         failed = control_command(cli, "role_password", arguments, CONTROL_WAIT_MS, &result, err);
     if (!failed)
-        password_tell(result, password);
+        password_tell(result, password, container_differs);
     explicit_bzero(password, sizeof password);
     return failed;
 }

@@ -8,6 +8,7 @@
 
 #include "base/clock.h"
 #include "cli/command.h"
+#include "cli/ending_signals.h"
 #include "cli/rehearse/summary.h"
 #include "cli/say.h"
 
@@ -39,12 +40,8 @@ static void rehearse_interrupt(int number)
 /* The table must be removed even if the terminal or a pipe has gone. */
 static void rehearse_catch_signals(void)
 {
-    const struct sigaction action = { .sa_handler = rehearse_interrupt, .sa_flags = SA_RESTART };
-
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
-    if (signal(SIGHUP, SIG_IGN) != SIG_IGN) /* nohup has ignored it */
-        (void)sigaction(SIGHUP, &action, NULL);
+    (void)signal(SIGINT, SIG_DFL); /* it is the usual end, also for a script's job, whose shell has ignored it */
+    ending_signals_catch(rehearse_interrupt, SA_RESTART);
     (void)signal(SIGPIPE, SIG_IGN);
 }
 

@@ -24,7 +24,7 @@
 #include "cli/report/target.h"
 #include "cli/report/values.h"
 #include "cli/rights/rights.h"
-#include "cli/rights/terminal.h"
+#include "cli/rights/stand_in.h"
 #include "cli/say.h"
 #include "cli/show/status_text.h"
 
@@ -225,7 +225,7 @@ static int report_load_settings(struct cli *cli, struct report_source *ret, stru
         free(job);
     else
         (void)err_set(ret_problem, ERR_TIMEOUT, "the configuration could not be read in time, so a disk may hang");
-    terminal_stay_tied(); /* that thread has changed the user */
+    stand_in_stay_tied(); /* that thread has changed the user */
     /* The node's user is not known then, so the parts are collected as the usual one. */
     if (!ended && cli->config_path[0] && rights_must_drop() && system_find_user("postgres", &usual, NULL) == 0) {
         settings_init(&cli->settings);

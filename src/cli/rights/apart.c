@@ -10,6 +10,7 @@
 
 #include "base/file.h"
 #include "base/user.h"
+#include "cli/rights/descriptors.h"
 #include "cli/rights/environment.h"
 #include "cli/rights/wire.h"
 
@@ -22,6 +23,7 @@ static _Noreturn void apart_work(int socket, uid_t user, apart_fn *work, void *c
     wire_set_parent(socket);
     if (user != 0) {
         wire_close_others(-1);
+        descriptors_withhold_input();
         environment_forget_root(false);
         result = user_become(user, &err);
     }

@@ -12,6 +12,7 @@
 #include "base/text.h"
 #include "base/user.h"
 #include "cli/rights/apart.h"
+#include "cli/rights/descriptors.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "pg/node_config.h"
@@ -93,8 +94,7 @@ static int entry_look(const void *context, void *ret, struct err *err)
     uid_t user = node_user_choose(&answer->facts);
     bool is_roots = lstat(config, &found) == 0 && S_ISREG(found.st_mode) && found.st_uid == 0;
     /* A descriptor of root's script is closed with the change of the user. */
-    answer->is_private = answer->facts.changer == 0 || path_is_within(config, "/dev/fd") ||
-                         path_is_within(config, "/proc/self/fd") || strcmp(config, "/dev/stdin") == 0;
+    answer->is_private = answer->facts.changer == 0 || descriptors_have_path(config);
     /* Status and health checks must not wait for a directory server, which may be down with the network. */
     struct entry_trial trial = { user, answer->is_private ? NULL : config, settings.control_socket,
                                  question->sign == NODE_USER_BY_SOCKET ? "/" : settings.state_directory,

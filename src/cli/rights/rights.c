@@ -1,17 +1,16 @@
 /*
  * rights.c - see rights.h.
  *
- * The original process becomes the user, and its child stays root. So a script still signals, and waits for, the
- * process that does the work. The child ends with it.
+ * The command's process becomes the user, and its child stays root. So a script still signals, and waits for, the
+ * process that does the work, or its stand-in. The child ends with it.
  */
 #include "cli/rights/rights.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <signal.h>
-#include <stdlib.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -19,8 +18,9 @@
 
 #include "base/file.h"
 #include "base/user.h"
+#include "cli/rights/descriptors.h"
 #include "cli/rights/environment.h"
-#include "cli/rights/terminal.h"
+#include "cli/rights/stand_in.h"
 #include "cli/rights/wire.h"
 #include "cli/say.h"
 
@@ -74,28 +74,17 @@ void rights_spare_groups(void)
     rights.spares_groups = true;
 }
 
-/* Keeps the descriptors of root's script from the programs that rmctl runs. They stay open for "-f /dev/fd/N". */
-static void rights_hide_descriptors(void)
-{
-    for (AUTO(folder) descriptors = folder_of("/proc/self/fd"); folder_next(&descriptors);) {
-        int fd = (int)strtol(descriptors.name, NULL, 10);
-        if (fd > STDERR_FILENO)
-            (void)fcntl(fd, F_SETFD, FD_CLOEXEC);
-    }
-}
-
 int rights_begin(const struct cli *cli, struct err *err)
 {
+    int at_death = 0; /* of the parent; a change of the user clears it */
+
     rights.facts.cli = cli;
     if (!rights_must_drop())
         return 0;
-    /* A descriptor of ours must not get the number of a standard stream that the caller has closed. */
-    for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
-        if (fcntl(fd, F_GETFD) < 0 && open("/dev/null", fd == STDIN_FILENO ? O_WRONLY : O_RDONLY) < 0)
-            return err_set_errno(err, errno, "could not open /dev/null");
     (void)signal(SIGCHLD, SIG_DFL);
-    rights_hide_descriptors();
-    return terminal_replace(err);
+    (void)prctl(PR_GET_PDEATHSIG, &at_death);
+    int inherited = descriptors_hide(err);
+    return inherited < 0 ? inherited : stand_in_begin(inherited || at_death, err);
 }
 
 /* Waits for root's process, which holds the locks of the command. */
@@ -185,6 +174,8 @@ void rights_drop(uid_t user)
     int failed = rights.side->has_operations(cli) ? rights_leave_root_behind(&err) : 0;
     if (!failed) {
         wire_close_others(rights.socket);
+        if (!rights.side->reads_input(cli))
+            descriptors_withhold_input();
         environment_forget_root(cli->keeps_secrets);
         failed = chdir("/") < 0 ? err_set_errno(&err, errno, "could not enter the root directory") : 0;
     }
@@ -196,7 +187,7 @@ void rights_drop(uid_t user)
     if (failed)
         rights_fail(&err);
     rights.has_dropped = true;
-    terminal_stay_tied();
+    stand_in_stay_tied();
 }
 
 int rights_check_owner(const char *directory, struct err *err)

@@ -64,6 +64,7 @@ enum rights_need {
 /* main() passes these in, so that this folder need not know the operations. */
 struct root_side {
     bool (*has_operations)(const struct cli *cli);
+    bool (*reads_input)(const struct cli *cli); /* as the user */
     enum rights_need (*need)(const struct cli *cli);
     int (*perform)(const struct root_facts *facts, const struct root_request *request, const struct buf *data,
                    struct buf *ret, struct err *err);
@@ -71,7 +72,7 @@ struct root_side {
 
 /* Without this call, as in unit tests, the process never changes its user. */
 void rights_enable(const struct root_side *side);
-/* Call these around the command. For root, the first one replaces the terminal (terminal.h). */
+/* Call these around the command. For root, the first one may return in a child (stand_in.h). */
 int rights_begin(const struct cli *cli, struct err *err);
 void rights_end(void);
 

@@ -7,18 +7,45 @@
 #ifndef RAFTMGR_CLI_RIGHTS_TERMINAL_H
 #define RAFTMGR_CLI_RIGHTS_TERMINAL_H
 
+#include <termios.h>
+
 #include "base/err.h"
+#include "cli/rights/terminal_filter.h"
 
-/*
- * Does nothing if this process has no terminal. Otherwise it returns in a child. The original process stays behind,
- * passes output, input and signals on, and ends in the same way as the child. ERR_SYSTEM.
- */
-int terminal_replace(struct err *err);
+#define TERMINAL_STREAMS 3
 
-/* Whether it has done so. The end of the command then hangs up on all processes of its session. */
-bool terminal_is_replaced(void);
+/* The way of the command's output to a real terminal. */
+struct terminal_channel {
+    int from, to;
+    struct terminal_filter filter;
+};
 
-/* Makes the command end when the original process is killed. Call it after each change of the user, which undoes it. */
-void terminal_stay_tied(void);
+/* A descriptor that is not used is -1. Without a real terminal all are, and the functions below do nothing. */
+struct terminal {
+    int controlling, input;         /* real */
+    struct terminal_channel output; /* from the master, or from a pipe if there is no pseudo-terminal left */
+    struct terminal_channel errors; /* from a pipe, if the standard error is another terminal than the output */
+    int slave;                      /* for looking at it; it does not block */
+    int own, own_errors;            /* for the command */
+    bool replaces[TERMINAL_STREAMS];
+    struct termios original; /* of the real terminal */
+    struct termios wanted;   /* by the command */
+    bool is_changed;         /* the real terminal has the command's settings */
+    bool is_held;            /* input waits, and the command has not asked for it */
+};
+
+/* Returns 1, or 0 if this process has no terminal. ERR_SYSTEM. */
+int terminal_open(struct terminal *ret, struct err *err);
+/* For the child: begins a session on the new terminal, and closes all else. ERR_SYSTEM. */
+int terminal_enter(struct terminal *terminal, struct err *err);
+
+/* The rest is for the parent. This waits, and passes output and input on. Returns whether `other` can be read. */
+bool terminal_relay(struct terminal *terminal, int other);
+/* Gives the real terminal the input settings that the command has made, such as no echo for a password. */
+void terminal_copy_settings(struct terminal *terminal);
+void terminal_restore_settings(struct terminal *terminal);
+void terminal_copy_size(const struct terminal *terminal);
+/* Passes the last output on, and restores the settings. */
+void terminal_end(struct terminal *terminal);
 
 #endif

@@ -6,6 +6,8 @@
  */
 #include "cli/root/operations.h"
 
+#include <fnmatch.h>
+
 #include "cli/root/parts.h"
 
 #define OP(name) (1U << ROOT_##name)
@@ -86,6 +88,17 @@ static bool operations_list_has(command_fn *const *list, const struct cli *cli)
     return *list != NULL;
 }
 
+/* These read an invitation, an answer or settings, or run psql or the operator's backup tool. */
+static bool operations_read_input(const struct cli *cli)
+{
+    static command_fn *const reading[] = { run_init, run_migrate, run_standby_clone, NULL };
+    const struct options *options = &cli->options;
+
+    return operations_list_has(reading, cli) || options->join || options->look ||
+           (options->import && strcmp(options->import, "-") == 0) ||
+           fnmatch("@(/dev/stdin|*/fd/0)", cli->config_given, FNM_EXTMATCH) == 0;
+}
+
 /* A hardened agent or service may run these as a root that cannot change its user. */
 static enum rights_need operations_find_need(const struct cli *cli)
 {
@@ -120,4 +133,5 @@ static int operations_perform(const struct root_facts *facts, const struct root_
     return functions[request->operation](&call, err);
 }
 
-const struct root_side root_operations = { operations_exist, operations_find_need, operations_perform };
+const struct root_side root_operations = { operations_exist, operations_read_input, operations_find_need,
+                                           operations_perform };

@@ -1,7 +1,7 @@
 /* services.c - root starts, stops, enables and disables raftmgrd, and ends repmgrd's service. */
 #include "cli/host/daemon_service.h"
 #include "cli/host/system.h"
-#include "cli/rights/terminal.h"
+#include "cli/rights/stand_in.h"
 #include "cli/root/parts.h"
 
 int root_daemon_unit(const struct root_call *call, struct err *err)
@@ -35,7 +35,7 @@ int root_daemon_command(const struct root_call *call, struct err *err)
     /* A daemon that it starts in the background must outlive the command's terminal. */
     const char *const apart[] = { "setsid", "--wait", "sh", "-c", command, NULL };
     if (command[0] && !daemon_calls_repmgr(command))
-        return system_run(terminal_is_replaced() ? apart : apart + 2, err);
+        return system_run(stand_in_has_terminal() ? apart : apart + 2, err);
     int failed = root_find_daemon_unit(call, &unit, err);
     return failed ? failed : system_run((const char *const[]){ "systemctl", verb, unit.text, NULL }, err);
 }

@@ -1,8 +1,12 @@
 /* config_check.c - rmctl config check: errors of a configuration file, and what becomes of repmgr's parameters. */
+#include <sys/stat.h>
+
 #include "cli/control.h"
 #include "cli/host/neighbours.h"
 #include "cli/repmgr.h"
+#include "cli/rights/apart.h"
 #include "cli/rights/entry.h"
+#include "cli/rights/rights.h"
 #include "cli/say.h"
 #include "cli/setup/migrate.h"
 #include "cli/warnings.h"
@@ -63,7 +67,14 @@ static void print_lost_events(const char *events)
         printf("%s  %s\n", heading, text);
 }
 
+struct config_inspection {
+    bool is_done;
+    struct http_faults faults;
+    struct err problem;
+};
+
 struct config_check {
+    struct config_inspection inspection;
     struct settings_reader reader;
     /* A log_file with a relative path is an error only in a raftmgr.conf, which the whole file has to show. */
     struct ini_entry log_file;
@@ -94,6 +105,64 @@ static int config_check_accept(void *context, const struct ini_entry *entry, str
 static void config_check_remark(const char *text)
 {
     say(SAY_WARNING, "%s", text);
+}
+
+/* Runs as the node's user. */
+static int config_check_inspect_as_user(void *context, struct buf *ret, struct err *err)
+{
+    struct cli *cli = context;
+    struct http_faults faults = { 0 };
+
+    int failed = generation_file_apply(&cli->settings, err);
+    if (!failed)
+        failed = node_config_check_host(cli->config_given, &cli->settings, HOST_CHECKER_INSPECTOR, config_check_remark,
+                                        &faults, err);
+    buf_put(ret, &faults, sizeof faults);
+    return failed;
+}
+
+/*
+ * Runs in a child process of root. For a file of another service, such as a deployment's, the command becomes that
+ * service's user, who cannot see the node's files.
+ */
+static int config_check_inspect(const void *context, void *ret, struct err *err)
+{
+    static struct settings_reader reader; /* too large for the stack */
+    static struct cli cli;
+    struct config_inspection *inspection = ret;
+    AUTO(buf) faults = { .max = sizeof inspection->faults + 1 };
+    struct stat found;
+
+    cli = *(const struct cli *)context;
+    if (stat(cli.config_given, &found) < 0 || !S_ISREG(found.st_mode) ||
+        node_config_read_file(cli.config_given, &cli.settings, &reader, err) < 0)
+        return 0;
+    const struct node_user_facts facts = node_user_gather(cli.config_given, &cli.settings, NODE_USER_BY_DATA, true);
+    inspection->is_done = node_user_may_inspect(&facts);
+    if (inspection->is_done &&
+        apart_run(facts.owner, config_check_inspect_as_user, &cli, &faults, &inspection->problem) == 0 &&
+        faults.length == sizeof inspection->faults)
+        memcpy(&inspection->faults, faults.bytes, faults.length);
+    return 0;
+}
+
+static int config_check_host(struct cli *cli, struct config_check *check, struct http_faults *ret_faults)
+{
+    const struct config_inspection *inspection = &check->inspection;
+    struct err *problem = &check->problem;
+
+    int failed = inspection->is_done ? 0 : generation_file_apply(&cli->settings, problem);
+    if (!failed && cli->cluster[0])
+        failed = neighbours_check(cli->cluster, &cli->settings, problem);
+    if (failed)
+        return failed;
+    if (!inspection->is_done)
+        return node_config_check_host(cli->config_given, &cli->settings,
+                                      rights_of_root() ? HOST_CHECKER_OF_ROOT : HOST_CHECKER_ANYONE,
+                                      config_check_remark, ret_faults, problem);
+    *ret_faults = inspection->faults;
+    *problem = inspection->problem;
+    return -(int)problem->code;
 }
 
 /* Returns whether the node is known to have an HTTP port with these settings, by its own file or by the cluster's. */
@@ -145,10 +214,7 @@ static const char *config_check_judge(struct cli *cli, struct config_check *chec
     entry_finish(cli->config_given, &cli->settings, NODE_USER_BY_DATA);
     if (outdated[0])
         config_check_remark(outdated);
-    if (!check->repmgrs &&
-        (generation_file_apply(&cli->settings, &check->problem) < 0 ||
-         (cli->cluster[0] && neighbours_check(cli->cluster, &cli->settings, &check->problem) < 0) ||
-         node_config_check_host(cli->config_given, &cli->settings, config_check_remark, &faults, &check->problem) < 0))
+    if (!check->repmgrs && config_check_host(cli, check, &faults) < 0)
         return "raftmgrd cannot work with this configuration on this host";
     warnings_of_node(&cli->settings);
     if (config_check_http(&cli->settings, faults, &check->problem) < 0)
@@ -168,6 +234,8 @@ int run_config_check(struct cli *cli, struct err *err)
     if (cli->options.argument_count > 0)
         cli->options.config_file = cli->options.arguments[0];
     int failed = cli_find_config(cli, err);
+    if (!failed && rights_must_drop() && cli->options.config_file)
+        failed = apart_fill(config_check_inspect, cli, &check.inspection, sizeof check.inspection, err);
     if (failed)
         return failed;
     entry_begin_unless_closed(cli->config_given, NODE_USER_BY_DATA);
