@@ -146,3 +146,18 @@ int folder_each_conf(const char *path, path_visit_fn *visit, void *context, stru
     free(entries);
     return failed;
 }
+
+struct path path_brief(const char *path, size_t most)
+{
+    const size_t length = strlen(path);
+    size_t head = most / 3;
+
+    if (length <= most)
+        return text_of("%s", path);
+    const char *tail = path + length - (most - head - strlen("..."));
+    while (head > 0 && ((unsigned char)path[head] & 0xC0) == 0x80)
+        head--;
+    while (((unsigned char)*tail & 0xC0) == 0x80)
+        tail++;
+    return text_of("%.*s...%s", (int)head, path, tail);
+}

@@ -21,6 +21,8 @@ struct path {
 struct path path_of(const char *format, ...) PRINTF_LIKE(1, 2);
 /* The same for a text that is no path, such as a line of a file or an option of a program. */
 struct path text_of(const char *format, ...) PRINTF_LIKE(1, 2);
+/* For a message whose remedy must fit too: a path of more than `most` bytes has "..." in place of its middle. */
+struct path path_brief(const char *path, size_t most);
 /* A name from a configuration: absolute, or else in this directory. */
 struct path path_in(const char *directory, const char *name);
 /* The same for the directory of this file. */

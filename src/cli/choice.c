@@ -8,6 +8,7 @@
 #include "base/file.h"
 #include "base/host_cluster.h"
 #include "base/text.h"
+#include "base/text_list.h"
 
 int choice_read(struct cli *cli, struct err *err)
 {
@@ -42,8 +43,8 @@ static unsigned choice_list(char *ret_names)
     while (host_cluster_next(name)) {
         if (has_default && host_cluster_is_named(name) && !host_cluster_is_set_up(name))
             continue;
-        (void)text_append(ret_names, TEXT_SIZE, count++ ? ", " : "");
-        (void)text_append(ret_names, TEXT_SIZE, name);
+        text_list_add(ret_names, TEXT_SIZE, "%s", name);
+        count++;
     }
     return count;
 }

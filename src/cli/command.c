@@ -1,6 +1,7 @@
 /* command.c - the command line: options by table, the command by tree, and the help from both. See command.h. */
 #include "cli/command.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "base/utf8.h"
 #include "cli/option_rows.h"
 #include "cli/repmgr.h"
@@ -143,10 +144,8 @@ static int refuse_long_option(const char *word, struct err *err)
     char names[TEXT_SIZE] = "";
 
     for (int id = 0; id < OPTION_COUNT && length > 2; id++) {
-        if (strncmp(option_rows[id].name, word + 2, (size_t)length - 2) != 0)
-            continue;
-        (void)text_append(names, sizeof names, names[0] ? ", --" : "--");
-        (void)text_append(names, sizeof names, option_rows[id].name);
+        if (strncmp(option_rows[id].name, word + 2, (size_t)length - 2) == 0)
+            text_list_add(names, sizeof names, "--%s", option_rows[id].name);
     }
     if (names[0])
         return err_set(err, ERR_USAGE, "option '%.*s' is not clear: it begins %s", length, word, names);
@@ -231,7 +230,7 @@ static void list_children(const struct command *parent, char *text, size_t size)
     text[0] = '\0';
     for (const struct command *child = parent->children; child->name; child++) {
         if (!child->hidden)
-            text_add(text, size, ", ", "%s", child->name);
+            text_list_add(text, size, "%s", child->name);
     }
 }
 

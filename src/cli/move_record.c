@@ -6,6 +6,7 @@
 #include "base/memory.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "cli/pick.h"
 #include "cli/rights/rights.h"
 #include "cli/say.h"
@@ -144,7 +145,7 @@ bool move_record_remains(const struct move_record *record, const json_t *status,
 
     EACH (member, record->plan.members)
         if (step == MOVE_MEMBERS && status && move_record_awaits(status, member))
-            text_add(missing, sizeof missing, ",", " %s", member->name);
+            text_list_join(missing, sizeof missing, ",", " %s", member->name);
     if (step == MOVE_MEMBERS && !missing[0])
         step = MOVE_DONE;
     if (step == MOVE_DONE && !move_record_lacks_block(record))

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "base/text.h"
+#include "base/text_list.h"
 #include "core/log/proposal.h"
 #include "core/messages/control_protocol.h"
 #include "view/json_put.h"
@@ -188,12 +189,10 @@ bool request_is_trusted(struct request *request)
 
     if (!manager_distrusts(manager, manager_snapshot(manager).node->raft_id))
         return true;
-    for (uint32_t i = 0; i < cluster->member_count; i++) {
-        if (cluster->members[i].kind != NODE_DATA)
-            continue;
-        (void)text_append(hint, sizeof hint, hint[0] ? " or " : "run this command on ");
-        (void)text_append(hint, sizeof hint, cluster->members[i].name);
-    }
+    for (uint32_t i = 0; i < cluster->member_count; i++)
+        if (cluster->members[i].kind == NODE_DATA)
+            text_list_join(hint, sizeof hint, " or ", "%s%s", hint[0] ? "" : "run this command on ",
+                           cluster->members[i].name);
     request_refuse(request, ERR_REFUSED, hint,
                    "this node is an untrusted witness: it changes nothing, and knows no secrets");
     return false;

@@ -3,6 +3,7 @@
 
 #include "base/path.h"
 #include "base/shell.h"
+#include "base/text_list.h"
 #include "control/unfit.h"
 #include "core/node/report/wal_report.h"
 #include "view/notes.h"
@@ -117,18 +118,13 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
     const struct report *primary = request_report(request, from->node_id);
     const struct report *target = request_report(request, to->node_id);
     char names[SLOT_NAMES_SIZE] = "";
-    uint32_t further = 0;
 
     if (!primary || !target || target->pg_from_files)
         return;
     for (const struct reported_slot *slot = primary->wal.slots; slot < primary->wal.slots + primary->wal.slot_count;
          slot++) {
-        if (!slot->logical || !wal_report_lacks_slot(target, slot))
-            continue;
-        if (strlen(names) + NAME_SIZE + 2 < sizeof names)
-            text_add(names, sizeof names, ", ", "%s", slot->name);
-        else
-            further++;
+        if (slot->logical && wal_report_lacks_slot(target, slot))
+            text_list_add(names, sizeof names, "%s", slot->name);
     }
     if (primary->wal.more_logical || target->wal.more_logical)
         request_tell(request, "WARNING",
@@ -138,10 +134,9 @@ static void switchover_warn_of_slots(struct request *request, const struct membe
     if (!names[0] && !primary->lost_slot[0])
         return;
     request_tell(request, "WARNING",
-                 "logical slots are left behind, since node \"%s\" has no copy of them: %s%s. Their consumers have "
+                 "logical slots are left behind, since node \"%s\" has no copy of them: %s. Their consumers have "
                  "to be initialized again, unless \"rmctl status\" then offers a switchover back",
-                 to->name, names[0] ? names : primary->lost_slot,
-                 further > 0 ? text_of(", and %" PRIu32 " more that \"rmctl status\" lists", further).text : "");
+                 to->name, names[0] ? names : primary->lost_slot);
 }
 
 void switchover_warn(struct request *request, const struct sight *sight, const struct member *from,

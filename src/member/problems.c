@@ -3,6 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "core/log/generation.h"
 #include "core/node/facts/confirmed.h"
 #include "core/node/facts/facts.h"
@@ -169,6 +170,16 @@ static void problems_of_inherited(const struct manager *manager, struct problems
                         name);
 }
 
+static void manager_list_pending_names(const struct pg_status *pg, struct problems *problems)
+{
+    static const char words[] = "needs a restart of PostgreSQL: ";
+    char names[TEXT_SIZE - sizeof words] = "";
+
+    text_list_take(names, sizeof names, " ", pg->pending_restart);
+    text_list_take(names, sizeof names, " ", pg->pending_parameters);
+    problems_add(problems, PROBLEM_RESTART_PENDING, "%s%s", words, names);
+}
+
 /* What PostgreSQL's state would do to a failover, although nothing has failed yet. */
 static void problems_of_server(const struct pg_status *pg, const char *node_name, bool follows,
                                struct problems *problems)
@@ -220,8 +231,7 @@ static void problems_of_server(const struct pg_status *pg, const char *node_name
                      "triggers and replication can fail in new sessions",
                      pg->broken_library);
     else if ((pg->pending_restart[0] || pg->pending_parameters[0]) && !hints_only)
-        problems_add(problems, PROBLEM_RESTART_PENDING, "needs a restart of PostgreSQL: %s%s%s", pg->pending_restart,
-                     pg->pending_restart[0] && pg->pending_parameters[0] ? " " : "", pg->pending_parameters);
+        manager_list_pending_names(pg, problems);
     if (pg->missing_library[0] && strstr(pg->pending_restart, "shared_preload_libraries"))
         problems_add(problems, PROBLEM_LIBRARY_MISSING,
                      "shared_preload_libraries names \"%s\", which is not installed on this host: install it, or "

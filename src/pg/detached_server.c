@@ -1,14 +1,15 @@
 /* detached_server.c - see detached_server.h. */
 #include "pg/detached_server.h"
 
+#include "base/text_list.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/client.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/known_servers.h"
 
 #define LEFT_SQL                                                                                                       \
-    "SELECT string_agg(format('SELECT pg_drop_replication_slot(%L);', slot_name), ' ' ORDER BY slot_name)"             \
-    " FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active AND " OWN_SLOTS_OF_A_NODE
+    "SELECT format('SELECT pg_drop_replication_slot(%L);', slot_name)"                                                 \
+    " FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT active AND " OWN_SLOTS_OF_A_NODE " ORDER BY 1"
 
 static PGconn *detached_server_connect(const struct settings *settings, struct err *err)
 {
@@ -31,7 +32,7 @@ static PGconn *detached_server_connect(const struct settings *settings, struct e
     return NULL;
 }
 
-/* ret: the first column of the first row, or "". */
+/* ret: a list of the first column. */
 static int detached_server_ask(PGconn *connection, const char *sql, char *ret, size_t size, struct err *err)
 {
     AUTO_ROWS rows = PQexec(connection, sql);
@@ -39,14 +40,16 @@ static int detached_server_ask(PGconn *connection, const char *sql, char *ret, s
     if (PQresultStatus(rows) != PGRES_TUPLES_OK)
         return client_set_error(err, ERR_DB_QUERY, "the server of this node refused a query",
                                 PQerrorMessage(connection));
-    (void)snprintf(ret, size, "%s", PQntuples(rows) > 0 ? PQgetvalue(rows, 0, 0) : "");
+    ret[0] = '\0';
+    for (int i = 0; i < PQntuples(rows); i++)
+        text_list_join(ret, size, " ", "%s", PQgetvalue(rows, i, 0));
     return 0;
 }
 
 int detached_server_look(const struct settings *settings, bool *ret_standby, struct err *err)
 {
     AUTO_CONNECTION connection = detached_server_connect(settings, err);
-    char answer[8];
+    char answer[NAME_SIZE];
 
     if (!connection)
         return -ERR_DB_CONN;
@@ -58,7 +61,7 @@ int detached_server_look(const struct settings *settings, bool *ret_standby, str
 int detached_server_drop_slots(const struct settings *settings, char *ret_left, size_t size, struct err *err)
 {
     AUTO_CONNECTION connection = detached_server_connect(settings, err);
-    char nothing[8];
+    char nothing[NAME_SIZE];
     char sql[OWN_SLOTS_SQL_SIZE];
 
     if (!connection)

@@ -13,6 +13,7 @@
 #include "base/clock.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/adapter.h"
 #include "pg/connections/postmaster.h"
 #include "pg/connections/rights.h"
@@ -149,7 +150,7 @@ static void survey_compare_limits(pid_t postmaster, struct traits *found)
         struct rlimit own;
         if (prlimit(postmaster, limits[i].resource, NULL, &server) == 0 && getrlimit(limits[i].resource, &own) == 0 &&
             server.rlim_cur > own.rlim_cur)
-            traits_add_name(found->limits, limits[i].name);
+            text_list_add(found->limits, TRAITS_NAMES_SIZE, "%s", limits[i].name);
     }
 }
 
@@ -192,7 +193,7 @@ static void survey_adopt(struct pg *pg)
 
     survey_compare_limits(pg->probe.postmaster.pid, &survey->found);
     if (pg->probe.answer.read_only && !pg->probe.status.read_only)
-        traits_add_name(survey->found.read_only, "each role and database that does not turn it off");
+        text_list_add(survey->found.read_only, TRAITS_NAMES_SIZE, "each role and database that does not turn it off");
     for (unsigned i = 0; i < ARRAY_LEN(questions); i++)
         if (i >= survey->question || survey->failed_uses & 1U << questions[i].use)
             survey_keep_answer(&survey->traits, questions[i].use, &survey->found);
@@ -253,13 +254,13 @@ static void survey_take_row(struct pg *pg, const struct question *question, cons
     else if (question->use == USE_ENDS || question->use == USE_IDS)
         survey_ends_take(&pg->config, &pg->survey.traits.ends, rows, row, &found->ends);
     else if (question->use == USE_UNCONFIRMED)
-        traits_add_name(found->unconfirmed, first);
+        text_list_add(found->unconfirmed, TRAITS_NAMES_SIZE, "%s", first);
     else if (question->use == USE_READ_ONLY)
-        traits_add_name(found->read_only, first);
+        text_list_add(found->read_only, TRAITS_NAMES_SIZE, "%s", first);
     else if (question->use == USE_SUBSCRIPTION)
-        traits_add_name(found->subscriptions, first);
+        text_list_add(found->subscriptions, TRAITS_NAMES_SIZE, "%s", first);
     else if (question->use == USE_UNLOGGED)
-        traits_add_name(found->unlogged, first);
+        text_list_add(found->unlogged, TRAITS_NAMES_SIZE, "%s", first);
     else if (question->use == USE_ANALYZED)
         found->unanalyzed = survey_is_promoted_after(pg, strtoll(first, NULL, 10));
 }

@@ -8,6 +8,7 @@
 #include "base/background.h"
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/adapter.h"
 #include "pg/status/client_errors.h"
 
@@ -142,7 +143,7 @@ static int databases_confirm(struct action *action, const struct conn_answer *an
         }
         (void)text_copy(name, sizeof name, PQgetvalue(answer->rows, row, COLUMN_NAME));
         database_name_make_plain(name);
-        traits_add_name(lost, name);
+        text_list_add(lost, TRAITS_NAMES_SIZE, "%s", name);
     }
     if (lost[0] || !undecided)
         databases_conclude(survey, lost);

@@ -2,6 +2,7 @@
 #include "proxy/calls.h"
 
 #include "base/log.h"
+#include "base/text_list.h"
 #include "net/net_trust.h"
 #include "net/sign.h"
 
@@ -294,8 +295,8 @@ void calls_explain(const struct calls *calls, char *ret_text, size_t size)
         text_add(ret_text, size, ". ", "If the nodes run raftmgr 0.9.0 or earlier, upgrade them first");
     for (const struct call *call = calls->rows; call < calls->rows + CALLS_MAX; call++) {
         if (call->heard)
-            text_add(ret_text, size, "; ", "%s: cluster %016" PRIx64, call->address, call->news.map.cluster_id);
+            text_list_join(ret_text, size, "; ", "%s: cluster %016" PRIx64, call->address, call->news.map.cluster_id);
         else if (call->problem[0])
-            text_add(ret_text, size, "; ", "%s: %s", call->address, call->problem);
+            text_list_join(ret_text, size, "; ", "%s: %s", call->address, call->problem);
     }
 }

@@ -101,7 +101,12 @@ json_t *change_json(const struct overview *overview)
     json_put_flag(part, "drill", wish_is_drill(&change->wish));
     json_put(part, "notes", change_json_lines(change->notes, 0));
     json_put(part, "refusals", change_json_lines(change->findings, FINDING_REFUSES));
-    json_put(part, "warnings", change_json_lines(change->findings, FINDING_WARNS));
+    json_t *warnings = change_json_lines(change->findings, FINDING_WARNS);
+    /* The agreed state leaves out a line for which it has no room, and does not count it. */
+    if (strlen(change->findings) + 3 * (size_t)TEXT_SIZE >= sizeof change->findings)
+        (void)json_array_append_new(
+            warnings, json_string("the nodes may have further findings, which appear when these are resolved"));
+    json_put(part, "warnings", warnings);
     json_put_flag(part, "stopped_primary", change->seal.lsn.at != 0);
     json_put_number(part, "generation", cluster->generation.no);
     json_put_flag(part, "chores_due", cluster->generation.chores);

@@ -2,6 +2,7 @@
  * progress and the next election: overview_outlook.c. See overview.h. */
 #include "view/overview.h"
 #include "base/moment.h"
+#include "base/text_list.h"
 #include "core/operate/jobs.h"
 #include "core/operate/offers.h"
 #include "core/operate/survivor.h"
@@ -104,12 +105,11 @@ static void overview_wait_for_majority(const struct status_facts *facts, char *r
         if (!overview_is_missing(facts, &cluster->members[i]))
             continue;
         named++;
-        text_add(names, sizeof names, "", "%s%s",
-                 named == 1        ? ""
-                 : named < missing ? ", "
-                 : needed == 1     ? " or "
-                                   : " and ",
-                 cluster->members[i].name);
+        text_list_join(names, sizeof names,
+                       named < missing ? ", "
+                       : needed == 1   ? " or "
+                                       : " and ",
+                       "%s", cluster->members[i].name);
     }
     if (needed == 1 || needed == missing)
         advice_print(ret_text, NOTE_SIZE, ret_advice,
@@ -337,8 +337,7 @@ static void overview_add_returned(struct overview *overview)
     for (const struct left_node *row = left->nodes; row < left->nodes + left->count; row++) {
         if (row->state != LEFT_RETURNED)
             continue;
-        (void)text_append(names, sizeof names, names[0] ? ", " : "");
-        (void)text_append(names, sizeof names, row->name);
+        text_list_add(names, sizeof names, "%s", row->name);
     }
     if (names[0])
         notes_advise(

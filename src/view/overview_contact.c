@@ -3,6 +3,7 @@
 
 #include "base/path.h"
 #include "base/shell.h"
+#include "base/text_list.h"
 #include "core/node/facts/others_wal.h"
 
 #define NO_STREAM "does not stream from the primary: "
@@ -14,7 +15,7 @@ static void contact_add_links(const struct status_facts *facts, const struct ass
 
     for (uint32_t i = 0; i < applied->member_count; i++)
         if (row->misses >> i & 1 && !overview_find_lossy_end(facts, row->member, applied->members[i].node_id))
-            text_add(names, sizeof names, ", ", "%s", applied->members[i].name);
+            text_list_add(names, sizeof names, "%s", applied->members[i].name);
     if (names[0])
         notes_add(list, PROBLEM_LINK_DOWN,
                   "gets no reports from %s, although raftmgrd runs there. The link between them is down, or it "

@@ -3,6 +3,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "core/trust/witness_trust.h"
 
 static const char *keys_find_remedy(const struct overview *overview)
@@ -48,8 +49,7 @@ void overview_add_keys(struct overview *overview)
         keys_note_trust(overview, member);
         if (keys->certificates ? member->keys.named : key_is_set(&member->keys.key))
             continue;
-        (void)text_append(names, sizeof names, keys->lacking.count > 0 ? ", " : "");
-        (void)text_append(names, sizeof names, member->name);
+        text_list_add(names, sizeof names, "%s", member->name);
         keys->lacking.node_ids[keys->lacking.count++] = member->node_id;
     }
     if (keys->lacking.count == 0)

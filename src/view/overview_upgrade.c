@@ -2,22 +2,18 @@
 #include "view/parts.h"
 
 #include "base/text.h"
+#include "base/text_list.h"
 
 /* Appends "BEFORE db2, db3 AFTER" for these members (bits by index), if there are any. */
 static void upgrade_name_members(struct overview *overview, uint32_t members, const char *before, const char *after)
 {
-    char *text = overview->upgrade_waits_for;
-    size_t size = sizeof overview->upgrade_waits_for;
-    size_t used = strlen(text);
+    char names[sizeof overview->upgrade_waits_for / 3] = "";
 
-    if (members == 0)
-        return;
-    used += text_print(text + used, size - used, "%s%s", used > 0 ? "; " : "", before);
     for (uint32_t i = 0; i < overview->cluster->member_count; i++)
         if (members & 1u << i)
-            used += text_print(text + used, size - used, "%s%s", overview->cluster->members[i].name,
-                               members >> i > 1 ? ", " : "");
-    (void)text_print(text + used, size - used, "%s", after);
+            text_list_add(names, sizeof names, "%s", overview->cluster->members[i].name);
+    if (names[0])
+        text_add(overview->upgrade_waits_for, sizeof overview->upgrade_waits_for, "; ", "%s%s%s", before, names, after);
 }
 
 static void upgrade_add_reasons(struct overview *overview)
@@ -47,7 +43,7 @@ static void upgrade_name_standing(const struct status_facts *facts, enum border_
     for (const struct member *member = cluster->members; member < cluster->members + cluster->member_count; member++)
         if (member->raft_id != manager.node->raft_id &&
             border_find_standing(manager.border, member->raft_id, facts->now_us) == standing)
-            text_add(ret_names, size, ", ", "%s", member->name);
+            text_list_add(ret_names, size, "%s", member->name);
 }
 
 bool overview_wait_for_conversion(const struct status_facts *facts, char ret_text[NOTE_SIZE])

@@ -9,6 +9,7 @@
 #include "base/our_file.h"
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/connections/server_signal.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/parameters.h"
@@ -120,17 +121,16 @@ static int refusal_explain(const struct pg_config *source, unsigned major, const
     static const char before[] = "parameter \"";
     struct refusal refusal = { 0 };
     char name[NAME_SIZE];
-    size_t used = 0;
 
     for (const char *at = output; (at = strstr(at, before)) != NULL;) {
         at += strlen(before);
         (void)text_print(name, sizeof name, "%.*s", (int)strcspn(at, "\""), at);
-        if (used == 0)
+        if (!refusal.names[0])
             (void)text_copy(refusal.first, sizeof refusal.first, name);
-        if (!strstr(refusal.names, name))
-            used += text_print(refusal.names + used, sizeof refusal.names - used, "%s%s", used ? ", " : "", name);
+        if (strstr(output, text_of("%s%s\"", before, name).text) == at - strlen(before)) /* its first mention */
+            text_list_add(refusal.names, sizeof refusal.names, "%s", name);
     }
-    if (used == 0)
+    if (!refusal.names[0])
         return err_set(err, ERR_CONFIG, "PostgreSQL %u refuses the configuration: %.*s", major,
                        (int)strcspn(output, "\n"), output);
     named_paths_each_setting(source, refusal_find_file, &refusal);

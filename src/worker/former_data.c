@@ -85,7 +85,8 @@ static int former_data_move_in(const struct pg_config *config, const char *from,
     if (!failed)
         failed = clone_places_remove_remains(&places, NULL, err);
     if (!failed && !resumes && data_place_has_entries(data, true, NULL) != 0)
-        return err_set(err, ERR_REFUSED, "'%.100s' has files that are not the clone's: move them away", data);
+        return err_set(err, ERR_REFUSED, "'%s' has files that are not the clone's: move them away",
+                       path_brief(data, 100).text);
     if (!failed) /* the mark must not name the directory as a copy any more */
         failed = unfinished_mark(config, "clone", token, err);
     if (failed || !clone_paths_is_fixed(data))

@@ -101,6 +101,7 @@ static int main_run_task(struct work *work, struct err *err)
     failed = tasks[work->order.task][work->order.wish.kind](work, err);
     /* post_upgrade may wait for an operator, and the old WAL need not wait for that. */
     int unarchived = work->order.task == WORK_SETTLE ? kept_archive(work, failed ? NULL : err) : 0;
+    work_end_notes(work);
     return failed ? failed : unarchived;
 }
 

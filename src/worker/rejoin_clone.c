@@ -168,13 +168,13 @@ static int clone_check_directory(const struct clone *clone, const char *suffix, 
         return err_set(err, ERR_REFUSED, "PostgreSQL processes are left in '%s'", data_directory);
     /* An operator who orders a clone may know that the directory is damaged. */
     if (found == CLONE_DIRECTORY_OTHER && !marked && clone->what->order == 0)
-        return err_set(err, ERR_REFUSED, "'%.100s' is not empty and no data directory: to set it aside, " RUN_REINIT,
-                       data_directory);
+        return err_set(err, ERR_REFUSED, "'%s' is not empty and no data directory: to set it aside, " RUN_REINIT,
+                       path_brief(data_directory, 100).text);
     /* If the copy does not start either, it must not be made again and again, each beside the last. */
     if (clone->what->once && !marked && file_exists(aside.text))
         return err_set(err, ERR_REJOIN,
-                       "a clone from this primary has not helped (see '%.100s'): for another one, " RUN_REINIT,
-                       aside.text);
+                       "a clone from this primary has not helped (see '%s'): for another one, " RUN_REINIT,
+                       path_brief(aside.text, 100).text);
     return 0;
 }
 

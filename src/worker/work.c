@@ -3,8 +3,13 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "base/utf8.h"
 #include "pg/files/named_paths.h"
 #include "pg/files/settings_text.h"
+
+#define NOTE_BYTES (2 * TEXT_SIZE + 2 * NAME_SIZE)
+#define LAST_NOTE_BYTES 160   /* of work_end_notes() */
+#define LATER_NOTES_BYTES 256 /* that a restore's MAKE adds to those of FETCH in the agreed state */
 
 void work_progress(const char *format, ...)
 {
@@ -15,25 +20,48 @@ void work_progress(const char *format, ...)
     (void)fflush(stdout);
 }
 
+/* Adds a whole line, or counts it and leaves it in the log. */
+static void work_add_line(struct work *work, char lines[CHANGE_NOTES_SIZE], const char *text)
+{
+    const size_t spare = LAST_NOTE_BYTES + (work->order.wish.kind == CHANGE_RESTORE ? LATER_NOTES_BYTES : 0);
+    struct path line = text_of("%s", text);
+
+    utf8_make_printable(line.text, "");
+    (void)text_append(line.text, sizeof line.text, "\n");
+    if (strlen(lines) + strlen(line.text) + spare < CHANGE_NOTES_SIZE) {
+        (void)text_append(lines, CHANGE_NOTES_SIZE, line.text);
+        return;
+    }
+    work->omitted++;
+    (void)file_write(path_of("%s/log", work->home.text).text, line.text, strlen(line.text), 0600 | FILE_APPEND, NULL);
+}
+
 void work_note(struct work *work, const char *format, ...)
 {
-    char text[2 * TEXT_SIZE];
+    char text[NOTE_BYTES];
 
     TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
-    (void)text_append(work->result.notes, sizeof work->result.notes, text);
-    (void)text_append(work->result.notes, sizeof work->result.notes, "\n");
+    work_add_line(work, work->result.notes, text);
+}
+
+void work_end_notes(struct work *work)
+{
+    if (work->omitted > 0)
+        text_add(work->result.notes, sizeof work->result.notes, "",
+                 CHANGE_WARNING "further notes (%u) are in change/log in the state directory of %s.\n", work->omitted,
+                 work->settings.node_name);
 }
 
 void work_refuse(struct work *work, const char *format, ...)
 {
-    char text[2 * TEXT_SIZE];
+    char text[NOTE_BYTES];
 
     TEXT_PRINT_ARGUMENTS(text, sizeof text, format);
-    const struct path line = text_of("%.*s\n", (int)strcspn(text, "\n"), text);
     if (work->result.refusals[0] && !work->order.all_compare) /* only an upgrade lists them all */
         work_note(work, "Also: %s", text);
-    if (!strstr(work->result.refusals, line.text))
-        (void)text_append(work->result.refusals, sizeof work->result.refusals, line.text);
+    text[strcspn(text, "\n")] = '\0';
+    if (!strstr(work->result.refusals, text_of("%s\n", text).text))
+        work_add_line(work, work->result.refusals, text);
 }
 
 int work_verdict(struct work *work, int failed, struct err *err)

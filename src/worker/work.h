@@ -21,12 +21,15 @@ struct work {
     struct settings settings;  /* of this node, with the paths of the generation that it has */
     struct pg_config config;   /* likewise */
     struct path home;          /* "change" in the state directory: for small notes and logs. It exists */
+    unsigned omitted;          /* notes and refusals for which the result has no room */
 };
 
 /* What the task does now, for status: "copies the backup: 1.2 GB of 8.0 GB". Once a second is enough. */
 void work_progress(const char *format, ...) PRINTF_LIKE(1, 2);
 /* A line for the operator, which rmctl prints when the maker's CHECK or FETCH has ended. */
 void work_note(struct work *work, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Adds a note that counts the lines which have gone to the log instead. */
+void work_end_notes(struct work *work);
 /* A reason why the task fails. It goes on, so that the operator learns of all reasons at once, and ends with: */
 void work_refuse(struct work *work, const char *format, ...) PRINTF_LIKE(2, 3);
 /* ERR_REFUSED with the first of them; 0: there is none. `failed` is one more, unless it is 0. */

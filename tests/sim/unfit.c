@@ -1,4 +1,5 @@
 /* unfit.c - see unfit.h. */
+#include "base/text_list.h"
 #include "world.h"
 
 #define GIVES_UP_US (3 * SEC) /* an operator waits so long before accepting the risk */
@@ -106,7 +107,7 @@ void unfit_moment(struct world *world)
         own->traits.lost_databases[0] || own->collations.of[SORT_LIBC].primary == 0)
         return;
     if (kind == 0)
-        traits_add_name(own->traits.lost_databases, "shop");
+        text_list_add(own->traits.lost_databases, TRAITS_NAMES_SIZE, "shop");
     own->gets_library = kind != 0;
     own->is_opaque = kind == 1;
     /* Most upgrades end with a restart, which is too short to matter otherwise. */

@@ -70,7 +70,7 @@ static void a_long_list_of_names_counts_the_rest(void)
     CU_ASSERT_STRING_EQUAL(names.text, "a, b ");
     for (int i = 0; i < MANY; i++)
         names_add(&names, label_of("tenant_%03d", i).text);
-    CU_ASSERT_PTR_NOT_NULL(strstr(names.text, ", tenant_016 and 283 more"));
+    CU_ASSERT_PTR_NOT_NULL(strstr(names.text, ", tenant_017 and 282 more"));
     struct names other = names;
     names_add(&names, "x");
     names_add(&other, "y");

@@ -3,6 +3,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "unit.h"
 
 static struct traits own;
@@ -113,7 +114,7 @@ static void many_differences_keep_their_remedy(void)
         traits_add(&own, TRAIT_SETTING, name, "1");
     }
     CU_ASSERT(compare(true) == 2 && problems.list[1].name == PROBLEM_EXTENSIONS_NOT_COMPARED);
-    CU_ASSERT(strstr(problems.list[0].text, ", ...") && strstr(problems.list[0].text, "on all nodes"));
+    CU_ASSERT(strstr(problems.list[0].text, " more. ") && strstr(problems.list[0].text, "on all nodes"));
 }
 
 static void what_is_not_known_is_not_named(void)
@@ -155,8 +156,8 @@ static void a_full_list_has_room_for_addresses(void)
 static void an_asynchronous_cluster_promises_no_commit(void)
 {
     begin();
-    traits_add_name(own.unconfirmed, "role app");
-    traits_add_name(own.subscriptions, "feed");
+    text_list_add(own.unconfirmed, TRAITS_NAMES_SIZE, "role app");
+    text_list_add(own.subscriptions, TRAITS_NAMES_SIZE, "feed");
     problems.count = 0;
     traits_list_own(&own, true, false, false, &problems);
     traits_list_own(&own, false, true, false, &problems);

@@ -1,7 +1,10 @@
 /* test_work.c - orders and results of the worker as words, and the paths that it works with. */
+#include "base/file.h"
 #include "base/path.h"
+#include "base/text.h"
 #include "core/data/work.h"
 #include "unit.h"
+#include "worker/work.h"
 
 #include <errno.h>
 #include <unistd.h>
@@ -85,9 +88,29 @@ static void a_path_that_is_too_long_names_no_file(void)
     CU_ASSERT(path_is_within("/a/b", "/a/") && !path_is_within("/ab", "/a") && !path_is_within("/a", ""));
 }
 
+static void notes_are_whole_or_counted(void)
+{
+    static struct work work = { .order.wish.kind = CHANGE_RESTORE, .settings.node_name = "db1" };
+    AUTO(buf) log = { .max = 4096 };
+    unsigned lines = 0;
+
+    CU_ASSERT_FATAL(file_make_directory(unit_path(work.home.text, sizeof work.home.text, "change"), 0700, NULL) == 0);
+    work_note(&work, "a\nname");
+    work_end_notes(&work);
+    CU_ASSERT_STRING_EQUAL(work.result.notes, "a name\n");
+    for (int i = 0; i < 30; i++)
+        work_note(&work, "%099d", i);
+    work_end_notes(&work);
+    for (const char *at = work.result.notes; (at = strstr(at, "\n000")); at++)
+        lines += strcspn(at + 1, "\n") == 99;
+    CU_ASSERT_PTR_NOT_NULL(strstr(work.result.notes, label_of("further notes (%u) are in", 30 - lines).text));
+    CU_ASSERT(file_read(path_of("%s/log", work.home.text).text, &log, NULL) == 0 && log.length == (30 - lines) * 100);
+}
+
 static const struct unit_test tests[] = {
     { "orders and results come back as they were", orders_and_results_come_back },
     { "wrong words are refused", wrong_words_are_refused },
     { "a path that is too long names no file", a_path_that_is_too_long_names_no_file },
+    { "a note is whole, or is counted and left in the log", notes_are_whole_or_counted },
 };
 const struct unit_suite suite_work = UNIT_SUITE("work", tests);

@@ -102,8 +102,8 @@ int clone_call_check_writable(const struct clone_call *call, const char *directo
         err->code = ERR_REFUSED;
         return -ERR_REFUSED;
     }
-    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%.400s'",
-                   (unsigned)geteuid(), (unsigned)getegid(), directory);
+    (void)text_print(call->cli->hint, sizeof call->cli->hint, "run as root: install -d -o %u -g %u '%s'",
+                     (unsigned)geteuid(), (unsigned)getegid(), directory);
     return err_set(err, ERR_REFUSED, "this user cannot write to '%s'", directory);
 }
 
@@ -114,8 +114,8 @@ int clone_call_check_rights(const struct clone_call *call, struct err *err)
 
     /* Old data is moved aside. An empty directory stays, and only its owner can give it PostgreSQL's mode. */
     if (call->directory == CLONE_DIRECTORY_EMPTY && stat(directory, &found) == 0 && found.st_uid != geteuid()) {
-        (void)snprintf(call->cli->hint, sizeof call->cli->hint, "run as root: chown %u:%u '%.400s'",
-                       (unsigned)geteuid(), (unsigned)getegid(), directory);
+        (void)text_print(call->cli->hint, sizeof call->cli->hint, "run as root: chown %u:%u '%s'", (unsigned)geteuid(),
+                         (unsigned)getegid(), directory);
         return err_set(err, ERR_REFUSED, "directory \"%s\" belongs to another user", directory);
     }
     int failed = clone_call_check_writable(call, directory, err);

@@ -38,7 +38,7 @@ static int clone_config_check_place(const struct clone_call *call, struct err *e
         return err_set(err, ERR_USAGE, "--copy-external-config-files takes samepath or pgdata, not '%s'", place);
     if (strcmp(wanted, call->files->target) == 0)
         return 0;
-    (void)snprintf(call->cli->hint, sizeof call->cli->hint, "set config_directory = '%.400s' in raftmgr.conf", wanted);
+    (void)text_print(call->cli->hint, sizeof call->cli->hint, "set config_directory = '%s' in raftmgr.conf", wanted);
     return err_set(err, ERR_CONFIG, "this node keeps its configuration in '%s', not in '%s'", call->files->target,
                    wanted);
 }
@@ -54,7 +54,7 @@ static void clone_config_explain_rights(const struct clone_call *call)
     }
     (void)snprintf(call->cli->hint, sizeof call->cli->hint,
                    "connect as a superuser with -S, or give role \"%.63s\" its rights by \"rmctl primary register "
-                   "--force --superuser postgres\" on the primary; or copy the files to '%.100s' yourself",
+                   "--force --superuser postgres\" on the primary; or copy the files to '%s' yourself",
                    call->facts.user, call->files->target);
 }
 

@@ -168,11 +168,11 @@ static void clone_copy_clean_up(const struct clone_call *call)
     if (left == CLONE_DIRECTORY_EMPTY || left == CLONE_DIRECTORY_ABSENT)
         (void)clone_places_end(&call->config, NULL);
     else
-        (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                       clone_is_restore(&call->options.how)
-                           ? "\"%.400s\" holds what was copied: the next clone runs the command there again"
-                           : "\"%.400s\" holds what was copied: the next clone removes it",
-                       copy);
+        (void)text_print(call->cli->hint, sizeof call->cli->hint,
+                         clone_is_restore(&call->options.how)
+                             ? "\"%s\" holds what was copied: the next clone runs the command there again"
+                             : "\"%s\" holds what was copied: the next clone removes it",
+                         copy);
 }
 
 static int clone_copy_fit(const struct clone_call *call, const char *copy, struct err *err)

@@ -173,9 +173,9 @@ static int daemon_order(struct cli *cli, bool up, struct err *err)
     if (failed && !needs_root && up && daemon_quote_error(cli, begun_us, err))
         return -ERR_DAEMON;
     if (failed) {
-        (void)snprintf(cli->hint, sizeof cli->hint, "%s%.100s%s %s in raftmgr.conf", needs_root ? "run \"sudo " : "",
-                       needs_root ? command : "", needs_root ? "\", or set" : "look at the log of raftmgrd, and at",
-                       up ? "repmgrd_service_start_command" : "repmgrd_service_stop_command");
+        (void)text_print(cli->hint, sizeof cli->hint, "%s%s%s %s in raftmgr.conf", needs_root ? "run \"sudo " : "",
+                         needs_root ? command : "", needs_root ? "\", or set" : "look at the log of raftmgrd, and at",
+                         up ? "repmgrd_service_start_command" : "repmgrd_service_stop_command");
         return err_set(err, ERR_DAEMON, "the command \"%s\" failed", command);
     }
     if (options->no_wait)

@@ -2,6 +2,7 @@
 #include "cli/operate/config.h"
 
 #include "base/text.h"
+#include "base/text_list.h"
 #include "cli/control.h"
 #include "cli/host/neighbours.h"
 #include "cli/rights/rights.h"
@@ -110,7 +111,7 @@ int run_member_set(struct cli *cli, struct err *err)
 /* value NULL: each node uses its own value again. */
 static int set_parameter(struct cli *cli, const char *value, struct err *err)
 {
-    char nodes[MEMBERS_MAX * (NAME_SIZE + 2)] = "";
+    char nodes[MEMBERS_MAX * (NAME_SIZE + 2) + TEXT_LIST_END_SIZE] = "";
     json_auto_t *result = NULL;
     json_t *arguments =
         json_pack("{s:s, s:s, s:b}", "name", cli->options.arguments[0], "value", value ? value : "", "reset", !value);
@@ -121,10 +122,8 @@ static int set_parameter(struct cli *cli, const char *value, struct err *err)
     if (failed)
         return failed;
     const json_t *lacking = json_object_get(result, "not_in_force");
-    for (size_t i = 0; i < json_array_size(lacking); i++) {
-        (void)text_append(nodes, sizeof nodes, i > 0 ? ", " : "");
-        (void)text_append(nodes, sizeof nodes, json_string_value(json_array_get(lacking, i)));
-    }
+    for (size_t i = 0; i < json_array_size(lacking); i++)
+        text_list_add(nodes, sizeof nodes, "%s", json_string_value(json_array_get(lacking, i)));
     if (nodes[0])
         say(SAY_NOTICE, "the cluster's %s is %s, but it may not be active yet on %s", result_text(result, "name"),
             result_text(result, "value"), nodes);

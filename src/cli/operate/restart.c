@@ -1,6 +1,7 @@
 /* restart.c - rmctl restart: one node, or all of them one after the other, as core/operate/rolling.h decides. */
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "cli/await.h"
 #include "cli/control.h"
 #include "cli/losses.h"
@@ -250,11 +251,9 @@ static void restart_note_rest(const struct interval *interval, bool begun)
 {
     const struct rolling *rolling = &interval->rolling;
     char names[HINT_SIZE] = "";
-    size_t used = 0;
 
-    for (size_t i = rolling->next + begun; i < rolling->count && used < sizeof names; i++)
-        used += (size_t)snprintf(names + used, sizeof names - used, "%s\"%s\"", used ? ", " : "",
-                                 interval_name(interval, rolling->order[i]));
+    for (size_t i = rolling->next + begun; i < rolling->count; i++)
+        text_list_add(names, sizeof names, "\"%s\"", interval_name(interval, rolling->order[i]));
     if (names[0] && !rolling->every)
         interrupted_advise(advice_anywhere("rmctl restart --pending"), "not restarted: %s. To continue, run", names);
     else

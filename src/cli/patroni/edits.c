@@ -16,6 +16,7 @@
 #include "base/ini.h"
 #include "base/memory.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "cli/say.h"
 #include "pg/actions/prepare.h"
 #include "pg/files/auto_conf.h"
@@ -276,7 +277,7 @@ static void edits_compare_lines(const struct edits *edits, const char *kind, con
     json_object_foreach (now, digest, line) {
         bool is_edit = then ? !pick(then, digest) : edits->next_is_whole;
         if (!pick(next, digest) && (is_edit || edits->next_is_whole))
-            text_add(lines[is_edit], TEXT_SIZE, ", ", "%d", (int)pick_number(line, "", 0));
+            text_list_add(lines[is_edit], TEXT_SIZE, "%d", (int)pick_number(line, "", 0));
     }
     json_object_foreach ((json_t *)then, digest, line)
         removed += !pick(now, digest) && pick(next, digest);

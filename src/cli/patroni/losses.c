@@ -5,6 +5,7 @@
 #include "cli/patroni/leave.h"
 
 #include "base/text.h"
+#include "base/text_list.h"
 
 /* -- logins ------------------------------------------------------------------------------------------------------- */
 
@@ -78,7 +79,7 @@ void losses_judge_slots(struct move *move, const struct patroni_slots *found)
 
     EACH (slot, found->slots) {
         if (losses_patroni_drops(move, slot))
-            text_add(dropped, sizeof dropped, ", ", "%s", slot->slot_name);
+            text_list_add(dropped, sizeof dropped, "%s", slot->slot_name);
         if (is_primary && slot->failover && !syncs)
             report_loss(move, "failover_slots",
                         "Patroni does not advance the copies of the failover slot %s, so they will retain WAL: turn "

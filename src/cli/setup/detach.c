@@ -140,7 +140,7 @@ static int detach_prepare(struct cli *cli, struct err *err)
 static void detach_drop_slots(const struct settings *settings)
 {
     struct err err = { 0 };
-    char left[TEXT_SIZE];
+    char left[MEMBERS_MAX * NAME_SIZE];
 
     if (detached_server_drop_slots(settings, left, sizeof left, &err) < 0) {
         say(SAY_WARNING, "the replication slots of raftmgr are left, and hold back WAL: %s", err.text);

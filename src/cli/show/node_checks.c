@@ -7,6 +7,7 @@
 
 #include "base/path.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "base/utf8.h"
 
 const char *check_status_name(enum check_status status)
@@ -181,7 +182,7 @@ static void check_downstream(const struct node_view *view, struct check *check)
         count += node_view_is_below(view, member);
         if (!node_view_is_below(view, member) || *member->attached)
             continue;
-        text_add(names, sizeof names, ", ", "%s (ID: %" PRId64 ")", member->node_name, member->node_id);
+        text_list_add(names, sizeof names, "%s (ID: %" PRId64 ")", member->node_name, member->node_id);
         (void)json_array_append_new(missing, json_integer(member->node_id));
     }
     size_t gone = json_array_size(missing);
@@ -224,18 +225,17 @@ static void check_missing_slots(const struct node_view *view, struct check *chec
         return;
     json_t *missing = node_view_missing_slots(view);
     size_t count = json_array_size(missing);
+    char names[sizeof check->text - NAME_SIZE] = "";
+    char brief[sizeof check->metrics - NAME_SIZE / 2] = "";
+    for (size_t i = 0; i < count; i++) {
+        text_list_add(names, sizeof names, "%s", json_string_value(json_array_get(missing, i)));
+        text_list_join(brief, sizeof brief, ",", "%s", json_string_value(json_array_get(missing, i)));
+    }
     if (count)
-        check_say(check, CHECK_CRITICAL, "%zu physical replication slots are missing: ", count);
+        check_say(check, CHECK_CRITICAL, "%zu physical replication slots are missing: %s", count, names);
     else
         check_say(check, CHECK_OK, "node has no missing physical replication slots");
-    (void)text_print(check->metrics, sizeof check->metrics, "missing_slots=%zu", count);
-    for (size_t i = 0; i < count; i++) {
-        const char *name = json_string_value(json_array_get(missing, i));
-        (void)text_append(check->text, sizeof check->text, i ? ", " : "");
-        (void)text_append(check->text, sizeof check->text, name);
-        (void)text_append(check->metrics, sizeof check->metrics, i ? "," : ";");
-        (void)text_append(check->metrics, sizeof check->metrics, name);
-    }
+    (void)text_print(check->metrics, sizeof check->metrics, "missing_slots=%zu%s%s", count, count ? ";" : "", brief);
     check_keep(check, "missing", missing);
 }
 

@@ -1,6 +1,7 @@
 /* status_source.c - the lines of status about the source of a standby cluster. */
 #include "cli/show/status_parts.h"
 
+#include "base/text_list.h"
 #include "core/words/source_words.h"
 #include "core/words/units.h"
 
@@ -29,6 +30,6 @@ void status_print_source(const struct status *status, const struct page *page)
                  source->shutdown_checkpoint);
     EACH (member, status->members)
         if (member->source.promotable)
-            text_add(names, sizeof names, ", ", "%s", member->node_name);
+            text_list_add(names, sizeof names, "%s", member->node_name);
     page_put(page, PAGE_PLAIN, "Nodes that can be promoted: ", "%s", names[0] ? names : "none");
 }

@@ -7,6 +7,7 @@
 #include <ctype.h>
 
 #include "base/text.h"
+#include "base/text_list.h"
 #include "cli/control.h"
 #include "cli/show/status_headline.h"
 #include "cli/show/status_parts.h"
@@ -231,21 +232,14 @@ static void print_schedule(const struct status *status, const struct page *page)
 
 static void print_proxies(const struct status *status, const struct page *page)
 {
-    char list[2 * TEXT_SIZE] = "";
-    size_t shown = 0;
+    char list[TEXT_SIZE + 2 * NAME_SIZE] = "";
 
-    EACH (proxy, status->proxies) {
-        if (strlen(list) > TEXT_SIZE)
-            break;
-        text_add(list, sizeof list, ", ", "%s (%" PRId64 " writing, %" PRId64 " reading%s%s)", proxy->name,
-                 proxy->writing, proxy->reading,
-                 proxy->waiting ? label_of(", %" PRId64 " waiting", proxy->waiting).text : "",
-                 proxy->pgbouncer ? ", with PgBouncer" : "");
-        shown++;
-    }
-    if (shown < status->proxies.count)
-        text_add(list, sizeof list, ", ", "and %zu more", status->proxies.count - shown);
-    if (shown > 0)
+    EACH (proxy, status->proxies)
+        text_list_add(list, sizeof list, "%s (%" PRId64 " writing, %" PRId64 " reading%s%s)", proxy->name,
+                      proxy->writing, proxy->reading,
+                      proxy->waiting ? label_of(", %" PRId64 " waiting", proxy->waiting).text : "",
+                      proxy->pgbouncer ? ", with PgBouncer" : "");
+    if (list[0])
         page_put(page, PAGE_PLAIN, "Proxies: ", "%s", list);
 }
 
@@ -432,7 +426,7 @@ static void print_candidates(const struct status *status, const struct page *pag
         for (size_t i = 0; i < count; i++) {
             const struct status_candidate *one = &status->candidates.at[i];
             if (one->rank == (int64_t)rank)
-                text_add(names, sizeof names, ", then ", "%s", status_node_name(status, one->node_id).text);
+                text_list_join(names, sizeof names, ", then ", "%s", status_node_name(status, one->node_id).text);
         }
     if (count)
         page_put(page, PAGE_PLAIN, "Next primary: ", "%s", names[0] ? names : "no node");
@@ -453,9 +447,8 @@ static void print_candidates(const struct status *status, const struct page *pag
 static void names_of(const struct status *status, const struct reply_numbers *ids, char *text, size_t size)
 {
     text[0] = '\0';
-    for (size_t i = 0; i < ids->count; i++) {
-        text_add(text, size, "", "%s%s", i ? ", " : "", status_node_name(status, ids->at[i]).text);
-    }
+    for (size_t i = 0; i < ids->count; i++)
+        text_list_add(text, size, "%s", status_node_name(status, ids->at[i]).text);
 }
 
 /* The newest durability requirement, and an older one while it is still in effect. */
@@ -482,8 +475,8 @@ static void print_drained(const struct status *status, const struct page *page)
 
     EACH (member, status->members)
         if (member->noloadbalance)
-            text_add(names, sizeof names, ", ", "%s%s", member->node_name,
-                     member->is_primary ? " when it is a standby again" : "");
+            text_list_add(names, sizeof names, "%s%s", member->node_name,
+                          member->is_primary ? " when it is a standby again" : "");
     if (names[0])
         page_put(page, PAGE_PLAIN, "Drained: ", "%s (noloadbalance = on, so not in the read pool)", names);
 }
@@ -499,20 +492,18 @@ static void print_module(const struct status *status, const struct page *page)
                  { "off", "off on" },
                  { "", "unknown on" } };
     char text[2048] = "";
-    size_t used = 0;
     bool wanted = false;
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        bool first = true;
+        char names[sizeof text / 2] = "";
         EACH (member, status->members) {
             if (!member->is_data || strcmp(member->fence_module, rows[i].state) != 0)
                 continue;
-            if (first)
-                used += text_print(text + used, sizeof text - used, "%s%s", used ? "; " : "", rows[i].words);
-            used += text_print(text + used, sizeof text - used, "%s %s", first ? "" : ",", member->node_name);
+            text_list_add(names, sizeof names, "%s", member->node_name);
             wanted = wanted || (member->fence_module[0] && strcmp(member->fence_module, "off") != 0);
-            first = false;
         }
+        if (names[0])
+            text_add(text, sizeof text, "; ", "%s %s", rows[i].words, names);
     }
     if (wanted)
         page_put(page, PAGE_PLAIN, "Fence module: ", "%s", text);
@@ -538,8 +529,8 @@ static void print_upgrade(const struct status *status, const struct page *page)
 
     EACH (member, status->members) {
         mixed |= member->has_daemon_version && strcmp(member->daemon_version, status->node.daemon_version) != 0;
-        text_add(versions, sizeof versions, ", ", "%s %s", member->node_name,
-                 member->has_daemon_version ? member->daemon_version : "(not known)");
+        text_list_add(versions, sizeof versions, "%s %s", member->node_name,
+                      member->has_daemon_version ? member->daemon_version : "(not known)");
     }
     if (mixed || status->format.has_waiting_for)
         page_put(page, PAGE_PLAIN, "Versions: ", "%s", versions);

@@ -4,6 +4,7 @@
  */
 #include "base/rand.h"
 #include "base/shell.h"
+#include "base/text_list.h"
 #include "control/confirm.h"
 #include "control/request.h"
 #include "control/switchover.h"
@@ -16,7 +17,6 @@
 #include "member/sight.h"
 
 #define STOP_MS 60000
-#define NAMED_SLOTS_MAX 3
 #define LOGICAL_SLOTS_SQL "SELECT slot_name, database FROM pg_replication_slots WHERE slot_type = 'logical'"
 #define FOLLOWS_US INT64_C(45000000) /* so long the answer waits for the nodes */
 
@@ -359,16 +359,17 @@ static void demote_warn_of_slots(struct request *request)
     for (uint32_t i = 0; i < (own ? pg->wal.slot_count : agreed->count); i++) {
         const char *name = own ? pg->wal.slots[i].name : agreed->slots[i].name;
         const bool stays = own ? slot_has_consumer(&pg->wal.slots[i]) : agreed->slots[i].fate == FATE_PRESENT;
-        if (stays && count++ < NAMED_SLOTS_MAX)
-            text_add(names, sizeof names, ", ", "%s", name);
+        count += stays;
+        if (stays)
+            text_list_add(names, sizeof names, "%s", name);
     }
     if (count == 0)
         return;
     request_tell(request, "WARNING",
-                 "%s%" PRIu32 " logical %s behind: %s%s. Unless the other side has copies of its own, their consumers "
+                 "%s%" PRIu32 " logical %s behind: %s. Unless the other side has copies of its own, their consumers "
                  "have to be initialized again there",
                  own && !pg->wal.more_logical ? "" : "at least ", count, count == 1 ? "slot stays" : "slots stay",
-                 names, count > NAMED_SLOTS_MAX ? " and others" : "");
+                 names);
     request_tell(request, "WARNING", "to list them, run on this cluster's primary: " LOGICAL_SLOTS_SQL ";");
 }
 

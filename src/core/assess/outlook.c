@@ -2,6 +2,7 @@
 #include "core/assess/outlook.h"
 
 #include "base/text.h"
+#include "base/text_list.h"
 #include "core/assess/ranking.h"
 #include "core/assess/sync_set.h"
 #include "core/log/coverage.h"
@@ -515,13 +516,13 @@ struct outlook_time outlook_time(const struct cluster *cluster, const struct ass
 /* "db2, db3 are unreachable; ": nothing for an empty set. */
 static void outlook_say_members(struct outlook *outlook, uint32_t set, const char *one, const char *several)
 {
-    uint32_t count = 0;
+    char names[TEXT_SIZE] = "";
 
     for (uint32_t i = 0; i < outlook->members->count; i++)
         if (set >> i & 1)
-            outlook_say(outlook, "%s%s", count++ ? ", " : "", outlook->cluster->members[i].name);
-    if (count)
-        outlook_say(outlook, " %s; ", count > 1 ? several : one);
+            text_list_add(names, sizeof names, "%s", outlook->cluster->members[i].name);
+    if (names[0])
+        outlook_say(outlook, "%s %s; ", names, set & (set - 1) ? several : one);
 }
 
 static void outlook_say_causes(struct outlook *outlook)
@@ -549,15 +550,15 @@ static void outlook_say_causes(struct outlook *outlook)
 static void outlook_say_reason(struct outlook *outlook, const char *reasons[MEMBERS_MAX], uint32_t first)
 {
     const char *reason = reasons[first];
+    char names[TEXT_SIZE] = "";
 
-    outlook_say(outlook, "if ");
     for (uint32_t i = first; i < outlook->members->count; i++) {
         if (reasons[i] != reason)
             continue;
-        outlook_say(outlook, "%s%s", i == first ? "" : " or ", outlook->cluster->members[i].name);
+        text_list_join(names, sizeof names, " or ", "%s", outlook->cluster->members[i].name);
         reasons[i] = NULL;
     }
-    outlook_say(outlook, " fails, %s", reason);
+    outlook_say(outlook, "if %s fails, %s", names, reason);
 }
 
 bool outlook_is_pair(const struct cluster *cluster)

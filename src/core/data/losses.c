@@ -1,6 +1,8 @@
 /* losses.c - see losses.h. */
 #include "core/data/losses.h"
 
+#include "base/text_list.h"
+
 static const struct {
     const char *name;
     bool forced;
@@ -33,10 +35,8 @@ int losses_read(const char *names, uint32_t *ret_bits, struct err *err)
         size_t length = strcspn(at, ",");
         char all[TEXT_SIZE] = "";
         size_t i = 0;
-        for (; i < LOSS_KINDS && (strlen(kinds[i].name) != length || memcmp(kinds[i].name, at, length) != 0); i++) {
-            (void)text_append(all, sizeof all, i ? ", " : "");
-            (void)text_append(all, sizeof all, kinds[i].name);
-        }
+        for (; i < LOSS_KINDS && (strlen(kinds[i].name) != length || memcmp(kinds[i].name, at, length) != 0); i++)
+            text_list_add(all, sizeof all, "%s", kinds[i].name);
         if (i == LOSS_KINDS)
             return err_set(err, ERR_USAGE, "--accept does not know '%.*s'. It takes: %s", (int)length, at, all);
         bits |= 1U << i;

@@ -4,6 +4,7 @@
  * A standby may be promoted if two things are true: the old primary has stopped writing, and the standby has the data.
  * Both are checked again each turn, from current reports.
  */
+#include "base/text_list.h"
 #include "core/assess/lag_limit.h"
 #include "core/assess/writer.h"
 #include "core/leader/fetch.h"
@@ -127,21 +128,15 @@ static bool async_ready(const struct leader_turn *turn)
 static void name_missing(const struct leader_turn *turn, const struct ranking *ranking, bool blind, char *text)
 {
     const struct cluster *cluster = turn->cluster;
-    size_t used;
+    const size_t used =
+        text_print(text, TEXT_SIZE, "%s", blind ? "the old primary's last WAL position is unknown; " : "");
 
-    text[0] = '\0';
-    if (blind)
-        (void)text_copy(text, TEXT_SIZE, "the old primary's last WAL position is unknown; ");
-    size_t names = used = strlen(text);
     for (uint32_t i = 0; i < cluster->member_count; i++) {
         enum verdict verdict = ranking->verdicts[i];
         if (verdict != VERDICT_SILENT && verdict != VERDICT_NO_DATA && verdict != VERDICT_TIMELINE_UNKNOWN &&
             verdict != VERDICT_SYSTEM && verdict != VERDICT_DAMAGED)
             continue;
-        int more = snprintf(text + used, TEXT_SIZE - used, "%s%s", used > names ? ", " : "", cluster->members[i].name);
-        if (more < 0 || (size_t)more >= TEXT_SIZE - used)
-            return;
-        used += (size_t)more;
+        text_list_add(text + used, TEXT_SIZE - used, "%s", cluster->members[i].name);
     }
 }
 

@@ -2,7 +2,9 @@
 #include "core/problems/collations.h"
 
 #include "base/text.h"
+#include "base/text_list.h"
 
+#define SENTENCE_BYTES 186 /* of the longest problem, without its list of databases */
 #define BUILT_ELSEWHERE 1U /* in place of a digest: only the catalog shows that another version has built indexes */
 #define SINCE_TRAIT "first transaction"
 #define OLDEST_GLIBC_MINOR 17
@@ -142,12 +144,11 @@ static void result_add(struct collation_result *result, enum collation_standing 
     if (standing > result->standing)
         *result =
             (struct collation_result){ .standing = standing, .library = library, .is_partial = result->is_partial };
-    const size_t used = strlen(result->databases), length = strlen(database);
     /* The uses of one database come in a row. */
-    const bool is_named = used >= length && strcmp(result->databases + used - length, database) == 0 &&
-                          (used == length || result->databases[used - length - 1] == ' ');
-    if (standing == result->standing && !is_named)
-        traits_add_name(result->databases, database);
+    if (standing != result->standing || (result->databases[0] && result->last == traits_digest_value(database)))
+        return;
+    result->last = traits_digest_value(database);
+    text_list_add(result->databases, sizeof result->databases, "%s", database);
 }
 
 void collations_judge(const struct collations *collations, const struct collation_use *use, const char *database,
@@ -206,20 +207,22 @@ void collations_list_problems(const struct collations *collations, struct proble
 {
     const struct collation_result *result = &collations->result;
     const char *library = libraries[result->library].name;
+    char databases[TEXT_SIZE - SENTENCE_BYTES] = "";
 
+    text_list_take(databases, sizeof databases, ", ", result->databases);
     if (result->standing == COLLATION_DIFFERS)
         problems_add(problems, PROBLEM_COLLATION_DIFFERS,
                      "has another collation version (%s) than the node that built the indexes, so it may give wrong "
                      "results, and is not elected. Give it the primary's operating system release. Databases: %s",
-                     library, result->databases);
+                     library, databases);
     else if (result->standing == COLLATION_OUTDATED)
         problems_add(problems, PROBLEM_COLLATION_OUTDATED,
                      "its indexes were built with another collation version (%s), so they may miss rows and admit "
                      "duplicates. Run REINDEX on the primary, and refresh the collation versions. Databases: %s",
-                     library, result->databases);
+                     library, databases);
     else if (result->standing == COLLATION_UNCHECKED)
         problems_add(problems, PROBLEM_COLLATION_UNCHECKED,
                      "the nodes' collation versions differ or have changed, and raftmgrd cannot see whether an index "
                      "depends on that. Let its role connect to these databases: %s",
-                     result->databases);
+                     databases);
 }

@@ -37,6 +37,7 @@ struct collation_result {
     enum sort_library library; /* that causes it */
     char databases[TRAITS_NAMES_SIZE];
     bool is_partial; /* not stored: a database could not be examined */
+    uint32_t last;   /* not stored: the digest of the last name in `databases`, which may be only counted */
 };
 
 /* What a node remembers. It outlasts a restart of the daemon. */

@@ -3,10 +3,10 @@
 
 #include "base/ip.h"
 #include "base/shell.h"
+#include "base/text_list.h"
 
 #define DIGEST_BEGIN 2166136261U /* FNV-1a */
 #define DIGEST_PRIME 16777619U
-#define MORE ", ..."
 
 static uint32_t traits_digest(uint32_t digest, const char *text)
 {
@@ -54,21 +54,6 @@ void traits_add_addresses(struct traits *traits, const char *setting)
         traits_make_room(traits);
         traits_add(traits, TRAIT_ADDRESS, addresses.at[i].text, "");
     }
-}
-
-void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name)
-{
-    size_t used = strlen(names);
-
-    if (used >= strlen(MORE) && strcmp(names + used - strlen(MORE), MORE) == 0)
-        return;
-    if (used == 0) {
-        (void)text_copy(names, TRAITS_NAMES_SIZE - strlen(MORE), name);
-        return;
-    }
-    (void)text_append(names, TRAITS_NAMES_SIZE, ", ");
-    (void)text_append(names, TRAITS_NAMES_SIZE,
-                      used + 2 + strlen(name) + sizeof MORE <= TRAITS_NAMES_SIZE ? name : "...");
 }
 
 void traits_report(const struct traits *traits, struct trait_report *ret_report)
@@ -191,7 +176,7 @@ void traits_compare(const struct traits *own, bool primary, const struct trait_r
         bool found = at < other->count && other->list[at].key == trait->digest.key;
         bool differs = found ? other->list[at].value != trait->digest.value : traits_are_complete(other, trait->kind);
         if (differs && traits_matters(trait, primary, found))
-            traits_add_name(names[trait->kind], trait->name);
+            text_list_add(names[trait->kind], TRAITS_NAMES_SIZE, "%s", trait->name);
     }
     told.count = told.unlisted = 0;
     for (enum trait_kind kind = TRAIT_SETTING; kind <= TRAIT_LOGICAL; kind++)

@@ -90,8 +90,6 @@ struct trait_report {
 void traits_add(struct traits *traits, enum trait_kind kind, const char *name, const char *value);
 /* setting: virtual_address. Hosts may differ in the prefix and the interface of an address. */
 void traits_add_addresses(struct traits *traits, const char *setting);
-/* Appends to one of the lists of names. One that is full ends with "...". */
-void traits_add_name(char names[TRAITS_NAMES_SIZE], const char *name);
 void traits_report(const struct traits *traits, struct trait_report *ret_report);
 uint32_t traits_digest_value(const char *value);
 /* Adds such a digest to a report. It is valid also while the other traits are not `known`. */

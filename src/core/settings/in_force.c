@@ -5,6 +5,7 @@
 
 #include "base/shell.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "core/problems/mentions.h"
 #include "core/settings/shared_rules.h"
 
@@ -146,7 +147,7 @@ static void in_force_list_command_line(const struct in_force *own, const struct 
                          "that. It can be restarted with the lower value when it has replayed the change",
                          raised->name);
         else
-            traits_add_name(names, raised->name);
+            text_list_add(names, TRAITS_NAMES_SIZE, "%s", raised->name);
     }
     /* A delayed standby replays the lower value long after the operator's work, and the higher one does no harm. */
     if (own->left_higher[0] && pg->conf.apply_delay_ms != 0)
@@ -155,7 +156,7 @@ static void in_force_list_command_line(const struct in_force *own, const struct 
                      "that: " MENTION_RESTART,
                      own->left_higher);
     else if (own->left_higher[0])
-        traits_add_name(names, own->left_higher);
+        text_list_take(names, sizeof names, ", ", own->left_higher);
     const bool with_primary = pg->state == PG_STANDBY && pg->conf.apply_delay_ms == 0;
     if (names[0] && !strstr(pg->pending_restart, names) && !strstr(pg->pending_parameters, names))
         problems_add(problems, PROBLEM_SHARED_PARAMETER_OVERRIDDEN, "its command line overrides the cluster's %s: %s",

@@ -1,5 +1,6 @@
 /* member_settings.c - see member_settings.h. */
 #include "core/settings/member_settings.h"
+#include "base/text_list.h"
 
 static const struct {
     const char *name;
@@ -95,17 +96,15 @@ struct member_values member_settings_of_file(const struct settings *file)
 bool member_settings_diff(const struct member *member, const struct settings *file, char *ret_text, size_t size)
 {
     char agreed[SETTING_TEXT_SIZE], own[SETTING_TEXT_SIZE];
-    size_t used = 0;
 
     ret_text[0] = '\0';
-    for (size_t i = 0; i < ARRAY_LEN(member_settings) && used < size; i++) {
+    for (size_t i = 0; i < ARRAY_LEN(member_settings); i++) {
         const char *name = member_settings[i].name;
         if (!member_settings_set(member, name, agreed, sizeof agreed))
             continue;
         settings_get(file, settings_find(name), own, sizeof own);
         if (strcmp(agreed, own) != 0)
-            used += (size_t)snprintf(ret_text + used, size - used, "%s%s is %s in the cluster and %s in the file",
-                                     used ? ", " : "", name, agreed, own);
+            text_list_add(ret_text, size, "%s is %s in the cluster and %s in the file", name, agreed, own);
     }
-    return used > 0;
+    return ret_text[0] != '\0';
 }

@@ -5,6 +5,7 @@
  */
 #include "base/ip.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "base/words.h"
 #include "core/settings/settings.h"
 #include "core/settings/shell_quotes.h"
@@ -349,19 +350,12 @@ int settings_policy_get(const struct policy *policy, const char *name, char *ret
     return 0;
 }
 
-/* Appends to text as far as there is room. */
-static void settings_append_text(char *text, size_t size, const char *separator, const char *more)
-{
-    text_add(text, size, separator, "%s", more);
-}
-
 bool settings_policy_diff(const struct policy *agreed, const struct policy *file, char *ret_text, size_t size)
 {
     struct settings left = { .policy = *agreed };
     struct settings right = { .policy = *file };
     char agreed_text[32];
     char file_text[32];
-    char both[TEXT_SIZE];
     const struct setting *row;
 
     ret_text[0] = '\0';
@@ -370,11 +364,9 @@ bool settings_policy_diff(const struct policy *agreed, const struct policy *file
             continue;
         settings_get(&left, row, agreed_text, sizeof agreed_text);
         settings_get(&right, row, file_text, sizeof file_text);
-        if (!strcmp(agreed_text, file_text))
-            continue;
-        (void)snprintf(both, sizeof both, "%s is %s in the cluster and %s in the file", row->name, agreed_text,
-                       file_text);
-        settings_append_text(ret_text, size, ", ", both);
+        if (strcmp(agreed_text, file_text) != 0)
+            text_list_add(ret_text, size, "%s is %s in the cluster and %s in the file", row->name, agreed_text,
+                          file_text);
     }
     return ret_text[0] != '\0';
 }
@@ -404,7 +396,7 @@ bool settings_need_restart(const struct settings *running, const struct settings
         settings_get(running, row, left, sizeof left);
         settings_get(file, row, right, sizeof right);
         if (strcmp(left, right) != 0)
-            settings_append_text(ret_names, size, " ", row->name);
+            text_list_join(ret_names, size, " ", "%s", row->name);
     }
     return ret_names[0] != '\0';
 }

@@ -71,8 +71,8 @@ static void inspection_tell_old_data(struct data_inspection *found, const struct
     if (old.large > 1)
         (void)text_print(more, sizeof more, " and %u more", old.large - 1);
     if (old.large > 0)
-        (void)text_print(text, sizeof text, "data from before a clone uses disk space in '%.130s'%s" MENTION_CLEANUP,
-                         old.paths[0], more);
+        (void)text_print(text, sizeof text, "data from before a clone uses disk space in '%s'%s" MENTION_CLEANUP,
+                         path_brief(old.paths[0], 130).text, more);
     inspection_note(found, SOURCE_OLD_DATA, text);
 }
 

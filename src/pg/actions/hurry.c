@@ -5,6 +5,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/connections/family.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/drained.h"
@@ -225,18 +226,15 @@ static void hurry_look_at(struct hurry *hurry, const struct family *family, cons
 /* The cause of a crash comes first, since a long list is cut. */
 static void hurry_list(const struct hurry *hurry, char *names)
 {
-    char all[2 * HOLDERS_TEXT_SIZE] = "";
-    size_t used = 0;
-
-    for (size_t at = 0; at < 2 * hurry->known_count && used < HOLDERS_TEXT_SIZE; at++) {
+    names[0] = '\0';
+    for (size_t at = 0; at < 2 * hurry->known_count; at++) {
         const struct hurry_known *known = &hurry->known[at % hurry->known_count];
         bool hopeless = known->remedy == REMEDY_GIVE_UP;
         const char *done = known->remedy == REMEDY_CONTINUE ? "was suspended, and got SIGCONT" : "was ended";
         if (known->remedy != REMEDY_WAIT && hopeless == (at < hurry->known_count))
-            used += text_print(all + used, sizeof all - used, "%s%s %s", used ? "; " : "", known->name,
-                               hopeless ? "did not end, so the shutdown became an immediate one" : done);
+            text_list_join(names, HOLDERS_TEXT_SIZE, "; ", "%s %s", known->name,
+                           hopeless ? "did not end, so the shutdown became an immediate one" : done);
     }
-    (void)text_print(names, HOLDERS_TEXT_SIZE, "%s", all);
 }
 
 bool hurry_turn(struct hurry *hurry, pid_t postmaster, char ret_names[HOLDERS_TEXT_SIZE])

@@ -196,22 +196,23 @@ static int clone_places_check_outside(const struct clone_places *places, const s
 
     if (clone_paths_is_fixed(path) && data_place_has_entries(path_of("%s/" CLONE_OLD, path).text, false, NULL) > 0)
         return err_set(err, ERR_REFUSED,
-                       "directory '%.80s' must be empty before a clone, and has data of an upgrade or a restore: end "
+                       "directory '%s' must be empty before a clone, and has data of an upgrade or a restore: end "
                        "that with --finish or --cancel",
-                       path);
+                       path_brief(path, 80).text);
     if (entries <= 0 || clone_places_is_noted(note, path))
         return entries < 0 ? entries : 0;
     bool own = clone_places_is_own(places, outside);
     bool fixed = clone_paths_is_fixed(path);
     if (!own && !places->moves_foreign && !fixed)
         return err_set(err, ERR_REFUSED,
-                       "directory '%.80s' is not empty, and its files are not this node's: set tablespace_mapping or "
+                       "directory '%s' is not empty, and its files are not this node's: set tablespace_mapping or "
                        "waldir, or let the clone rename it, by --set-aside-foreign",
-                       path);
+                       path_brief(path, 80).text);
     bool is_top = file_exists(path_of("%s/lost+found", path).text);
     if (!fixed || (own && places->discard && !is_top))
         return 0;
-    return err_set(err, ERR_REFUSED, "directory '%.80s' must be empty before a clone, and cannot be renamed: %s", path,
+    return err_set(err, ERR_REFUSED, "directory '%s' must be empty before a clone, and cannot be renamed: %s",
+                   path_brief(path, 80).text,
                    own && !is_top ? "run " DISCARD_COMMAND : "set tablespace_mapping or waldir to another one");
 }
 
@@ -257,8 +258,8 @@ int clone_places_check(const struct clone_places *places, const struct pg_config
         if (places->outside[i].nested && !clone_is_restore(&config->clone))
             failed = err_set(err, ERR_REFUSED,
                              "pg_basebackup cannot put a tablespace into the data directory: set tablespace_mapping, "
-                             "so that '%.100s' lies outside",
-                             places->outside[i].path);
+                             "so that '%s' lies outside",
+                             path_brief(places->outside[i].path, 100).text);
     if (!failed)
         failed = clone_places_check_access(places->data_directory, err);
     for (unsigned i = 0; i < places->outside_count && !failed; i++)

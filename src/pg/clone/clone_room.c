@@ -47,8 +47,8 @@ int clone_places_check_room(const struct clone_places *places, const char *direc
     uint64_t bytes = (uint64_t)(places->discard ? room.f_blocks : room.f_bavail) * room.f_frsize;
     if (bytes >= needed)
         return 0;
-    return err_set(err, ERR_NO_SPACE, "a copy of the primary needs %" PRIu64 " MB in '%.80s', where %" PRIu64 " MB %s",
-                   needed >> 20, path, bytes >> 20,
+    return err_set(err, ERR_NO_SPACE, "a copy of the primary needs %" PRIu64 " MB in '%s', where %" PRIu64 " MB %s",
+                   needed >> 20, path_brief(path, 80).text, bytes >> 20,
                    places->discard ? "fit at most: enlarge that file system"
                                    : "are free: free some space there, or delete the current data by " DISCARD_COMMAND);
 }

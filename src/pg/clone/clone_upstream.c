@@ -1,6 +1,7 @@
 /* clone_upstream.c - finds nodes that can feed a new standby, in the source's repmgr.nodes. See clone.h. */
 #include <stdlib.h>
 
+#include "base/text_list.h"
 #include "pg/clone/clone_connection.h"
 
 #define PORT_DEFAULT "5432"
@@ -67,5 +68,8 @@ bool clone_name_near_standbys(const struct clone_options *options, const char *l
                                  " WHERE active AND location = $1 AND node_id <> $2::int AND type <> 'witness'"
                                  " HAVING bool_and(type = 'standby')",
                                  2, values, &ignored);
-    return rows && PQntuples(rows) > 0 && text_copy(ret_names, TEXT_SIZE, PQgetvalue(rows, 0, 0));
+    ret_names[0] = '\0';
+    if (rows && PQntuples(rows) > 0)
+        text_list_take(ret_names, TEXT_SIZE, ", ", PQgetvalue(rows, 0, 0));
+    return ret_names[0] != '\0';
 }

@@ -13,7 +13,7 @@
 
 #define CHECKED_ENTRIES_MAX 10000 /* of one directory tree */
 #define GIVEN_UP ".0"             /* ends the name of a directory whose removal has begun. No clone gives that number */
-#define NO_PERMISSION "raftmgrd may not change directory '%.130s': correct its owner or its permissions"
+#define NO_PERMISSION "raftmgrd may not change directory '%s': correct its owner or its permissions"
 
 /* Adds the directories whose path is `stem` and a number, unless the node's own data lies in them. */
 static void old_data_add(struct old_data *old, const char *place, const char *stem, const char *in_use)
@@ -85,9 +85,9 @@ static int old_data_check_entry(void *ctx, const struct tree_entry *entry, struc
     if (!S_ISDIR(entry->status.st_mode))
         return 0;
     if (file_is_mount_point(entry->path))
-        return err_set(err, ERR_REFUSED, "'%.130s' is a mount point: unmount it", entry->path);
+        return err_set(err, ERR_REFUSED, "'%s' is a mount point: unmount it", path_brief(entry->path, 130).text);
     if (old_data_is_denied(entry->path, R_OK | W_OK | X_OK) && old_data_may_have_entries(entry->path))
-        return err_set(err, ERR_REFUSED, NO_PERMISSION, entry->path);
+        return err_set(err, ERR_REFUSED, NO_PERMISSION, path_brief(entry->path, 130).text);
     return name[strspn(name, "0123456789")] ? 0 : TREE_SKIP;
 }
 
@@ -99,7 +99,7 @@ int old_data_check_removable(const struct old_data *old, struct err *err)
         unsigned count = 0;
 
         if (old_data_is_denied(above.text, W_OK | X_OK))
-            return err_set(err, ERR_REFUSED, NO_PERMISSION, above.text);
+            return err_set(err, ERR_REFUSED, NO_PERMISSION, path_brief(above.text, 130).text);
         (void)tree_walk(old->paths[i], FILE_IF_THERE | TREE_READABLE, old_data_check_entry, &count, &obstacle);
         if (obstacle.code == ERR_REFUSED)
             return err_set(err, ERR_REFUSED, "%s", obstacle.text);

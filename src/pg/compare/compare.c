@@ -87,7 +87,7 @@ static struct label comparison_name_database(struct comparison *comparison, uint
 
     if (oid == 0)
         return label_of("the shared catalogs");
-    return row.name[0] ? label_of("database \"%.32s\"", row.name) : label_of("database %" PRIu32, oid);
+    return row.name[0] ? label_of("database \"%s\"", row.name) : label_of("database %" PRIu32, oid);
 }
 
 static void comparison_add_relation(struct comparison *comparison, struct relation relation, enum page_kept kept)
@@ -106,9 +106,9 @@ static void comparison_add_relation(struct comparison *comparison, struct relati
     if (!row.name[0])
         row = catalogs_find(&comparison->own_catalog, relation);
     const struct label database = comparison_name_database(comparison, relation.database);
-    const struct label what =
-        row.name[0] ? label_of("%s \"%.40s\" of %s", row.kind == 'i' ? "index" : "table", row.name, database.text)
-                    : label_of("file %" PRIu32 " of %s", relation.file, database.text);
+    const struct path what =
+        row.name[0] ? text_of("%s \"%s\" of %s", row.kind == 'i' ? "index" : "table", row.name, database.text)
+                    : text_of("file %" PRIu32 " of %s", relation.file, database.text);
     comparison_add_loss(comparison, relation,
                         row.kind == 'r' && row.oid >= OID_FIRST_OF_USERS ? RANK_TABLE : RANK_OTHER, what.text,
                         states[kept]);
@@ -381,8 +381,9 @@ int compare_copies(const struct compare_order *order, struct data_loss *ret_loss
     } else if (comparison.lost.count > 0) {
         ret_loss->state = LOSS_FOUND;
         const struct label more = label_of(", and of %" PRIu32 " more", comparison.lost.count - 1);
-        (void)text_print(ret_loss->text, sizeof ret_loss->text, "has the only copy of %s%s", comparison.what,
-                         comparison.lost.count > 1 ? more.text : "");
+        (void)text_print(ret_loss->text, sizeof ret_loss->text - strlen(more.text), "has the only copy of %s",
+                         comparison.what);
+        (void)text_append(ret_loss->text, sizeof ret_loss->text, comparison.lost.count > 1 ? more.text : "");
     }
     if (ret_loss->state != LOSS_NONE)
         ret_loss->code = data_loss_make_code(crc_of((const uint8_t *)order->own, strlen(order->own)),

@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/files/control.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
@@ -110,8 +111,7 @@ static int copy_config_suspend(const char *data_directory, char *ret_names, stru
         const char *name = ret_names ? copy_config_find_reaching(at, length) : NULL;
         if (name) {
             buf_add(&text, SUSPENDED);
-            (void)text_append(ret_names, TEXT_SIZE, ret_names[0] ? ", " : "");
-            (void)text_append(ret_names, TEXT_SIZE, name);
+            text_list_add(ret_names, TEXT_SIZE, "%s", name);
         }
         length += at[length] == '\n';
         buf_put(&text, at, length);

@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "guard/process.h"
 #include "pg/connections/postmaster.h"
 #include "pg/files/fence_module.h"
@@ -438,7 +439,7 @@ static void pg_status_list_pending(struct probe *probe)
     for (const char *at = probe->restart.flagged; *(at += strspn(at, " ")); at += strcspn(at, " ")) {
         const int length = (int)strcspn(at, " ");
         if (!strstr(probe->restart.withdrawn, text_of(" %.*s ", length, at).text))
-            text_add(probe->status.pending_restart, TEXT_SIZE, " ", "%.*s", length, at);
+            text_list_join(probe->status.pending_restart, TEXT_SIZE, " ", "%.*s", length, at);
     }
 }
 
@@ -447,11 +448,11 @@ static void pg_status_check_program(struct probe *probe)
 {
     static const char words[] = "(a new postgres program is installed)";
     char *pending = probe->status.pending_restart;
-    size_t used = strlen(pending);
 
     update_check(probe);
-    if (used + 1 + sizeof words <= TEXT_SIZE && !strstr(pending, words) && probe->status.updated)
-        (void)text_print(pending + used, TEXT_SIZE - used, "%s%s", used ? " " : "", words);
+    if (strlen(pending) + sizeof words + TEXT_LIST_END_SIZE <= TEXT_SIZE && !strstr(pending, words) &&
+        probe->status.updated)
+        text_list_join(pending, TEXT_SIZE, " ", "%s", words);
 }
 
 /* For how many standbys a commit waits, by any value of synchronous_standby_names. Without a number, for one. */

@@ -10,6 +10,8 @@
 #include "pg/files/parameters.h"
 #include "pg/files/settings_text.h"
 
+#define STATUS_PENDING_SIZE 4096 /* for the names of all parameters that need a restart */
+
 /*
  * The session that raftmgrd keeps open has an application_name that says which daemon watches this server, which node
  * it follows (0: none), and whether failover is paused. The functions of the repmgr schema read it
@@ -78,10 +80,10 @@ struct status_answer {
     bool upstream_known;                 /* raftmgrd may see the next two */
     char primary_conninfo[SETTINGS_CONNINFO_MAX];
     char primary_slot_name[NAME_SIZE];
-    char pending_restart[TEXT_SIZE]; /* asked on a new connection only */
-    struct wal_status wal;           /* its settings and slots */
-    bool module_on;                  /* the fence module says that it is in force */
-    struct walsender_status refused; /* by it */
+    char pending_restart[STATUS_PENDING_SIZE]; /* asked on a new connection only */
+    struct wal_status wal;                     /* its settings and slots */
+    bool module_on;                            /* the fence module says that it is in force */
+    struct walsender_status refused;           /* by it */
     enum module_output module_output;
     bool module_outdated;
     bool module_counts; /* it has client_errors */
@@ -95,8 +97,8 @@ struct status_answer {
 
 /* What pg_status.pending_restart is made from. */
 struct restart_flags {
-    char flagged[TEXT_SIZE];   /* the settings with pending_restart, as a new connection saw them last */
-    char withdrawn[TEXT_SIZE]; /* those that no file changes any more, with a blank before and after each */
+    char flagged[STATUS_PENDING_SIZE]; /* the settings with pending_restart, as a new connection saw them last */
+    char withdrawn[TEXT_SIZE];         /* those that no file changes any more, with a blank before and after each */
 };
 
 /* The server takes longer to plan the statement than to run it, so each session prepares it once. */
@@ -108,6 +110,7 @@ enum status_form {
 
 /* Writes the statement. If a name is given, the statement also sets the session up and renames it. */
 #define STATUS_QUERY_SIZE 8192
+#define STATUS_PENDING_SIZE 4096 /* for the names of all parameters that need a restart */
 void status_query_write(const struct daemon_name *name, enum status_form form, char ret_sql[STATUS_QUERY_SIZE]);
 
 /* False when the row is not as expected. */

@@ -8,6 +8,7 @@
 #include "base/clock.h"
 #include "base/path.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/files/control.h"
 #include "pg/files/passing_line.h"
 #include "pg/files/settings_file.h"
@@ -191,7 +192,7 @@ static bool force_keeper_note_raised(const struct probe *probe, const struct sha
     const unsigned long wanted = strtoul(row->value, NULL, 0);
     const unsigned long present = strtoul(shown, NULL, 10);
     if (required != 0 && required <= wanted && wanted < present) {
-        traits_add_name(found->left_higher, row->name);
+        text_list_add(found->left_higher, TRAITS_NAMES_SIZE, "%s", row->name);
         return true;
     }
     if (required <= wanted || required != present)
@@ -224,7 +225,8 @@ static void force_keeper_compare(struct probe *probe, const PGresult *rows, int 
     if (difference == DIFFERENCE_NONE || difference == DIFFERENCE_RESTART)
         return;
     if (difference == DIFFERENCE_FILES || !force_keeper_note_raised(probe, &row, shown.setting, found))
-        traits_add_name(difference == DIFFERENCE_FILES ? found->in_files : found->on_command_line, row.name);
+        text_list_add(difference == DIFFERENCE_FILES ? found->in_files : found->on_command_line, TRAITS_NAMES_SIZE,
+                      "%s", row.name);
     /* An error is logged as such, and raftmgrd's own command line is no override. */
     bool foreign = difference == DIFFERENCE_FILES ? !probe->status.config_error[0] : force_keeper_pin(probe) == PIN_PUT;
     if (foreign && !found->overridden[0])

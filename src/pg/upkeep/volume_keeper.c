@@ -192,8 +192,8 @@ static void volume_keeper_note_fault(struct volume_keeper *keeper, const struct 
 
     if (!keeper->fault[0])
         keeper->fault_since_us = clock_boot_us();
-    (void)text_print(keeper->fault, TEXT_SIZE, "the %s '%.80s' %s", volume->oid == 0 ? "WAL folder" : "tablespace",
-                     volume->target, volume_fault_text(scan->fault));
+    (void)text_print(keeper->fault, TEXT_SIZE, "the %s '%s' %s", volume->oid == 0 ? "WAL folder" : "tablespace",
+                     path_brief(volume->target, 80).text, volume_fault_text(scan->fault));
     if (ran && volume_fault_damages(scan->fault))
         (void)text_copy(keeper->unsaved, TEXT_SIZE, keeper->fault);
 }
@@ -281,8 +281,8 @@ static void volume_keeper_judge(struct probe *probe, bool stopped)
     if (volume_keeper_is_lost(keeper, data_directory, lost)) {
         status->volumes = VOLUMES_LOST;
         volume_keeper_advise_forgetting(keeper, data_directory, WAY_OF_VOLUME_ACCEPT);
-        (void)text_print(status->volume_problem, TEXT_SIZE, "PostgreSQL has run without a volume (%.130s): %s", lost,
-                         remedy);
+        (void)text_print(status->volume_problem, TEXT_SIZE, "PostgreSQL has run without a volume (%s): %s",
+                         path_brief(lost, 130).text, remedy);
     } else if (keeper->fault[0] && (needed || lasts)) {
         (void)text_print(status->volume_problem, TEXT_SIZE, "%s: mount or repair its volume. If that is lost, %s",
                          keeper->fault, remedy);

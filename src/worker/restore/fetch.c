@@ -107,8 +107,8 @@ static int fetch_replay(struct search *search, struct wal_point from, struct err
     bool is_present = search->branch && search->branch == fetch_present_branch(order) &&
                       (order->wish.timeline.no == 0 || order->wish.timeline.no == search->branch->timeline.no);
     if (order->wish.drill && !is_present)
-        return err_set(err, ERR_REFUSED, "%.100s is not of the cluster's present data: take a new backup",
-                       copy->backup.name);
+        return err_set(err, ERR_REFUSED, "%s is not of the cluster's present data: take a new backup",
+                       path_brief(copy->backup.name, 100).text);
     if (is_present && search->present.at == 0)
         search->present = reach_mark_present(restore->work, !copy->own_data.text[0]);
     restore->present = is_present ? search->present : (struct lsn){ 0 };
@@ -207,7 +207,7 @@ static int fetch_pass_over(struct search *search, struct backup *backup, struct 
     struct work *work = search->restore->work;
 
     backup->unusable = true;
-    (void)err_wrap(err, "backup '%.80s' cannot be used", path_name(backup->name));
+    (void)err_wrap(err, "backup '%s' cannot be used", path_brief(path_name(backup->name), 80).text);
     if (work->order.wish.drill || search->restore->backup_count == 1)
         return -(int)err->code;
     work_note(work, CHANGE_WARNING "%s", err->text);
@@ -270,9 +270,8 @@ static int fetch_search_branch(struct search *search, struct err *err)
         if (failed == -ERR_NOT_FOUND && restore->shortfall[0] && restore->present.at != 0)
             return -(int)(err->code = ERR_BACKUP);
         if (failed == -ERR_NOT_FOUND && restore->shortfall[0])
-            work_note(restore->work,
-                      CHANGE_WARNING "the WAL after '%.80s' breaks off, and may hide that restore point.",
-                      path_name(restore->copy.backup.name));
+            work_note(restore->work, CHANGE_WARNING "the WAL after '%s' breaks off, and may hide that restore point.",
+                      path_brief(path_name(restore->copy.backup.name), 80).text);
         if (failed != -ERR_STALE && (failed != -ERR_NOT_FOUND || restore->work->order.wish.target_kind != TARGET_NAME))
             break;
     }

@@ -8,30 +8,42 @@
 #include <stdlib.h>
 
 #include "base/file.h"
+#include "base/text_list.h"
 #include "pg/files/formats.h"
 #include "worker/restore/recovery.h"
 
-#define INVALID_LIMIT "-2" /* datconnlimit, once DROP DATABASE has begun */
+#define PREPARED_LIST_SIZE (2 * TEXT_SIZE - NAME_SIZE) /* holds the longest name, with its quotes doubled */
+#define PREPARED_MAX 262143                            /* as in PostgreSQL */
+#define INVALID_LIMIT "-2"                             /* datconnlimit, once DROP DATABASE has begun */
 
 #define DATABASES_SQL "SELECT datname, datconnlimit FROM pg_database WHERE datallowconn ORDER BY 1"
 #define TABLES_SQL                                                                                                     \
-    "SELECT string_agg(oid::regclass::text, ', ') FILTER (WHERE relpersistence = 'u' AND relkind = 'r')"               \
-    ", string_agg(oid::regclass::text, ', ') FILTER (WHERE relpersistence = 'p' AND relkind IN ('r', 'i', 't', 'm', "  \
-    "'S')"                                                                                                             \
-    " AND (pg_stat_file(pg_relation_filepath(oid), true)).size IS NULL) FROM pg_class"
+    "SELECT oid::regclass::text, relpersistence = 'u' FROM pg_class WHERE CASE relpersistence WHEN 'u' THEN relkind "  \
+    "= 'r'"                                                                                                            \
+    " WHEN 'p' THEN CASE WHEN relkind IN ('r', 'i', 't', 'm', 'S')"                                                    \
+    " THEN (pg_stat_file(pg_relation_filepath(oid), true)).size IS NULL END END ORDER BY 1"
 #define OLDEST_SQL "SELECT txid_snapshot_xmin(txid_current_snapshot())"
 
 struct prepared {
     struct lsn at; /* 0: it is from before the backup */
     uint32_t xid;
-    char name[PREPARED_BYTES - PREPARED_NAME(15)];
+    char name[PREPARED_BYTES - PREPARED_NAME(15)]; /* "": it is not known */
+};
+
+struct prepared_list {
+    PGconn *session;
+    uint64_t oldest;
+    struct buf xids; /* that it has */
+    char text[PREPARED_LIST_SIZE];
 };
 
 static struct prepared inspect_read_prepared(const struct restore *restore, struct lsn at, const uint8_t *state)
 {
     struct prepared prepared = { .at = at, .xid = u32_at(state, PREPARED_XID) };
 
-    memcpy(prepared.name, state + PREPARED_NAME(restore->places.major), sizeof prepared.name - 1);
+    memcpy(prepared.name, state + PREPARED_NAME(restore->places.major), sizeof prepared.name);
+    if (!memchr(prepared.name, '\0', sizeof prepared.name)) /* it ends in the next segment */
+        prepared.name[0] = '\0';
     return prepared;
 }
 
@@ -43,50 +55,54 @@ void inspect_note_prepared(const struct restore *restore, struct lsn at, uint32_
     (void)file_write(copy_scratch(restore, "prepared").text, &prepared, sizeof prepared, 0600 | FILE_APPEND, NULL);
 }
 
-static void inspect_add_name(char list[TEXT_SIZE], const char *name)
+static void inspect_add_prepared(struct prepared_list *list, const struct prepared *prepared)
 {
-    if (strstr(list, name))
-        return;
-    (void)text_append(list, TEXT_SIZE, list[0] ? ", " : "");
-    (void)text_append(list, TEXT_SIZE, name);
-}
-
-static void inspect_add_prepared(PGconn *session, uint64_t oldest, const struct prepared *prepared, char *list)
-{
-    int32_t ahead = (int32_t)(prepared->xid - (uint32_t)oldest);
+    const int32_t ahead = (int32_t)(prepared->xid - (uint32_t)list->oldest);
+    const struct label sql = label_of("SELECT txid_status(%" PRIu64 ")", list->oldest + (uint64_t)ahead);
     char answer[TEXT_SIZE];
 
-    if (ahead >= 0 &&
-        strcmp(session_ask(session, text_of("SELECT txid_status(%" PRIu64 ")", oldest + (uint64_t)ahead).text, answer),
-               "in progress") == 0)
-        inspect_add_name(list, text_of("'%s'", prepared->name).text);
+    for (size_t at = 0; at < list->xids.length; at += sizeof prepared->xid)
+        if (u32_at(list->xids.bytes, at) == prepared->xid)
+            return;
+    if (ahead < 0 || strcmp(session_ask(list->session, sql.text, answer), "in progress") != 0)
+        return;
+    buf_put(&list->xids, &prepared->xid, sizeof prepared->xid);
+    char *literal = prepared->name[0] ? PQescapeLiteral(list->session, prepared->name, strlen(prepared->name)) : NULL;
+    if (literal)
+        text_list_add(list->text, sizeof list->text, "%s", literal + (literal[0] == ' '));
+    else
+        text_list_add(list->text, sizeof list->text, "transaction %" PRIu32, prepared->xid);
+    PQfreemem(literal);
 }
 
 void inspect_prepared(struct restore *restore, PGconn *session)
 {
     FILE *file = fopen(copy_scratch(restore, "prepared").text, "re");
-    char list[TEXT_SIZE];
-    uint64_t oldest = strtoull(session_ask(session, OLDEST_SQL, list), NULL, 10);
+    char answer[TEXT_SIZE];
+    struct prepared_list list = { .session = session,
+                                  .oldest = strtoull(session_ask(session, OLDEST_SQL, answer), NULL, 10),
+                                  .xids.max = PREPARED_MAX * sizeof(uint32_t) };
     struct prepared prepared;
 
-    list[0] = '\0';
-    while (file && fread(&prepared, sizeof prepared, 1, file) == 1)
-        if (prepared.at.at < restore->copy.base.lsn.at)
-            inspect_add_prepared(session, oldest, &prepared, list);
-    if (file)
-        (void)fclose(file);
+    /* These come first, because their names are whole. */
     for (AUTO(folder) states = folder_of(path_of("%s/pg_twophase", restore->places.data.text).text);
          folder_next(&states);) {
-        char state[PREPARED_BYTES] = "";
+        char state[PREPARED_BYTES + 1] = "";
         (void)file_read_start(AT_FDCWD, states.path.text, state, sizeof state);
         prepared = inspect_read_prepared(restore, (struct lsn){ 0 }, (const uint8_t *)state);
-        inspect_add_prepared(session, oldest, &prepared, list);
+        inspect_add_prepared(&list, &prepared);
     }
-    if (list[0])
+    while (file && fread(&prepared, sizeof prepared, 1, file) == 1)
+        if (prepared.at.at < restore->copy.base.lsn.at)
+            inspect_add_prepared(&list, &prepared);
+    if (file)
+        (void)fclose(file);
+    buf_release(&list.xids);
+    if (list.text[0])
         work_note(restore->work,
                   CHANGE_WARNING "these transactions are prepared at the target, and hold their locks: %s. After "
-                                 "--commit, end each by COMMIT PREPARED or ROLLBACK PREPARED.",
-                  list);
+                                 "--commit, end each in pg_prepared_xacts by COMMIT PREPARED or ROLLBACK PREPARED.",
+                  list.text);
 }
 
 /* Adds its unlogged tables to the list. */
@@ -98,11 +114,14 @@ static int inspect_database(const struct work *work, const char *conninfo, const
 
     if (!rows)
         return err_wrap(err, "database %s cannot be used", name);
-    if (!PQgetisnull(rows, 0, 0))
-        inspect_add_name(unlogged, text_of("%.200s in %s", PQgetvalue(rows, 0, 0), name).text);
-    if (!PQgetisnull(rows, 0, 1))
-        return err_set(err, ERR_CORRUPT, "database %s lacks the files of %.150s", name, PQgetvalue(rows, 0, 1));
-    return 0;
+    char missing[2 * NAME_SIZE + TEXT_LIST_END_SIZE] = "";
+    for (int i = 0; i < PQntuples(rows); i++) {
+        if (PQgetvalue(rows, i, 1)[0] == 't')
+            text_list_add(unlogged, TEXT_SIZE, "%s in %s", PQgetvalue(rows, i, 0), name);
+        else
+            text_list_add(missing, sizeof missing, "%s", PQgetvalue(rows, i, 0));
+    }
+    return missing[0] ? err_set(err, ERR_CORRUPT, "database %s lacks the files of %s", name, missing) : 0;
 }
 
 int inspect_databases(struct restore *restore, struct err *err)

@@ -3,6 +3,7 @@
 #include "base/fixed_words.h"
 #include "base/moment.h"
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/actions/own_slots.h"
 #include "pg/connections/programs.h"
 #include "pg/files/control.h"
@@ -14,28 +15,30 @@
 #define LOCKS "FROM pg_locks WHERE locktype = 'relation' AND mode = 'AccessExclusiveLock'"
 #define LOCKED_DATABASES_SQL "SELECT datname FROM pg_database WHERE oid IN (SELECT database " LOCKS ")"
 #define LOCKED_TABLES_SQL                                                                                              \
-    "SELECT string_agg(oid::regclass::text, ', ') FROM pg_class WHERE relkind IN ('r', 'p', 'm') AND oid IN"           \
-    " (SELECT relation " LOCKS " AND database = (SELECT oid FROM pg_database WHERE datname = current_database()))"
-/* Names as many slots as a note has room for, and counts the others. */
+    "SELECT oid::regclass::text FROM pg_class WHERE relkind IN ('r', 'p', 'm') AND oid IN (SELECT relation " LOCKS     \
+    " AND database = (SELECT oid FROM pg_database WHERE datname = current_database())) ORDER BY 1"
 #define SLOTS_SQL(kind)                                                                                                \
-    "SELECT concat(string_agg(slot_name, ', ' ORDER BY slot_name) FILTER (WHERE fits)"                                 \
-    ", ' and ' || nullif(count(*) FILTER (WHERE NOT fits), 0) || ' more') FROM (SELECT slot_name"                      \
-    ", sum(length(slot_name) + 2) OVER (ORDER BY slot_name) < 220 AS fits FROM pg_replication_slots"                   \
-    " WHERE NOT temporary AND slot_type = '" kind "' AND slot_name !~ '^raftmgr_' AND NOT " OWN_SLOTS_OF_A_NODE ") s"
+    "SELECT slot_name FROM pg_replication_slots WHERE NOT temporary AND slot_type = '" kind "'"                        \
+    " AND slot_name !~ '^raftmgr_' AND NOT " OWN_SLOTS_OF_A_NODE " ORDER BY 1"
 
 static void notes_name_locks(struct restore *restore, PGconn *session)
 {
     AUTO_ROWS databases = PQexec(session, LOCKED_DATABASES_SQL);
     char tables[TEXT_SIZE];
+    char further[TEXT_SIZE / 2] = "";
 
     for (int i = 0; i < PQntuples(databases) && i < DATABASES_MAX; i++) {
         AUTO_CONNECTION other = session_of_candidate(restore, PQgetvalue(databases, i, 0), NULL);
-        if (session_ask(other, LOCKED_TABLES_SQL, tables)[0])
+        if (session_list(other, LOCKED_TABLES_SQL, tables)[0])
             work_note(
                 restore->work,
                 "Locked at the target in database %s: %s. --look cannot read them. After --commit they are intact.",
                 PQgetvalue(databases, i, 0), tables);
     }
+    for (int i = DATABASES_MAX; i < PQntuples(databases); i++)
+        text_list_add(further, sizeof further, "%s", PQgetvalue(databases, i, 0));
+    if (further[0])
+        work_note(restore->work, "These databases have locked tables too: %s.", further);
 }
 
 static void notes_name_readers(struct work *work)
@@ -43,12 +46,12 @@ static void notes_name_readers(struct work *work)
     AUTO_CONNECTION primary = work->order.primary[0] ? session_of_role(work, work->order.primary, NULL) : NULL;
     char names[TEXT_SIZE];
 
-    if (session_ask(primary, SLOTS_SQL("logical"), names)[0])
+    if (session_list(primary, SLOTS_SQL("logical"), names)[0])
         work_note(
             work,
             "These logical slots will be gone, and their subscribers are ahead: %s. Create the subscriptions again.",
             names);
-    if (session_ask(primary, SLOTS_SQL("physical"), names)[0])
+    if (session_list(primary, SLOTS_SQL("physical"), names)[0])
         work_note(work, "The clients of these physical slots will be ahead: %s. Status then reports the remedy.",
                   names);
 }
@@ -139,7 +142,7 @@ void notes_write(struct restore *restore)
     inspect_prepared(restore, session);
     notes_name_locks(restore, session);
     notes_name_readers(work);
-    if (session_ask(session, "SELECT string_agg(subname, ', ') FROM pg_subscription", text)[0])
+    if (session_list(session, "SELECT subname FROM pg_subscription ORDER BY 1", text)[0])
         work_note(work, "These subscriptions will not get again what they have received since the target: %s.", text);
     if (screen_settle(restore, false))
         work_note(work, "A tablespace was created just before the target. Take a new base backup after --commit: "

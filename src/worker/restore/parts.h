@@ -16,7 +16,7 @@
 #include "worker/candidate.h"
 
 #define TIMELINES_MAX 10000
-#define PREPARED_BYTES 136 /* of the state of a prepared transaction: its header, and the beginning of its name */
+#define PREPARED_BYTES 272 /* of the state of a prepared transaction: its header and its name */
 #define SECOND_US INT64_C(1000000)
 
 /* 0 means that the source does not say. */
@@ -183,6 +183,8 @@ PGconn *session_of_role(const struct work *work, const char *conninfo, struct er
 PGconn *session_of_superuser(const struct work *work, const char *database, struct err *err);
 /* The first value of the answer; "": there is none, or it has failed. `session` may be NULL. Size TEXT_SIZE. */
 const char *session_ask(PGconn *session, const char *sql, char *ret);
+/* Likewise, a list of the first column (base/text_list.h). */
+const char *session_list(PGconn *session, const char *sql, char *ret);
 
 /* events.c: the maker's candidate gets the rows of repmgr.events. After the switch, the primary adds what it lacks. */
 int events_keep(const struct restore *restore, struct err *err);

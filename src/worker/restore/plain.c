@@ -76,8 +76,8 @@ static int plain_take_label(const char *label, struct backup *backup, struct err
     const char *timeline = strstr(label, "START TIMELINE: ");
 
     if (strstr(label, "INCREMENTAL FROM LSN: "))
-        return err_set(err, ERR_USAGE, "backup '%.100s' is incremental: name the result of pg_combinebackup",
-                       backup->name);
+        return err_set(err, ERR_USAGE, "backup '%s' is incremental: name the result of pg_combinebackup",
+                       path_brief(backup->name, 100).text);
     if (begin && timeline)
         backup->begin =
             (struct wal_point){ { (uint32_t)strtoul(strchr(timeline, ':') + 1, NULL, 10) }, lsn_behind(begin, ":") };
@@ -99,8 +99,8 @@ static int plain_describe(const struct restore *restore, const char *path, struc
         failed = plain_take_control(&bytes, backup, &control, err);
     if (!failed && !labeled && control.state != CONTROL_SHUT_DOWN && control.state != CONTROL_SHUT_DOWN_IN_RECOVERY)
         return err_set(err, ERR_REFUSED,
-                       "'%.100s' is not a base backup: it has no backup_label, and its server was running",
-                       backup->name);
+                       "'%s' is not a base backup: it has no backup_label, and its server was running",
+                       path_brief(backup->name, 100).text);
     return failed;
 }
 
@@ -154,7 +154,8 @@ static int plain_add_all(struct restore *restore, struct folder *folder, struct 
             (found.st_mtime + 1) * SECOND_US <= newest_us)
             continue;
         newest_us = (found.st_mtime + 1) * SECOND_US;
-        (void)err_set(&newest, ERR_REFUSED, "backup '%.100s' cannot be used: %s", folder->name, err->text);
+        (void)err_set(&newest, ERR_REFUSED, "backup '%s' cannot be used: %s", path_brief(folder->name, 100).text,
+                      err->text);
     }
     if (restore->backup_count == 0 || newest_us <= restore->backups[0].ended_us)
         return 0;
@@ -174,12 +175,12 @@ static int plain_list(struct restore *restore, struct err *err)
     if (wanted[0] != '/')
         return -ERR_NOT_FOUND;
     if (folder_open(&folder, path.text, err) < 0) {
-        (void)err_set(err, ERR_REFUSED, "the backup '%.100s' cannot be read here: %s", wanted,
+        (void)err_set(err, ERR_REFUSED, "the backup '%s' cannot be read here: %s", path_brief(wanted, 100).text,
                       access(path.text, R_OK) < 0 ? strerror(errno) : "it is not a directory");
         return source_lacks_backups(restore, err);
     }
-    (void)err_set(err, ERR_REFUSED,
-                  "'%.100s' has no base backup: name what pg_basebackup has written, or a folder of such", wanted);
+    (void)err_set(err, ERR_REFUSED, "'%s' has no base backup: name what pg_basebackup has written, or a folder of such",
+                  path_brief(wanted, 100).text);
     const struct err empty = *err; /* a backup that cannot be read replaces it */
     if (plain_is_backup(path.text))
         (void)plain_add(restore, path.text, err);
@@ -215,7 +216,8 @@ static int plain_decompress(struct restore *restore, const char *tool, const cha
     (void)file_drop(more.text, NULL);
     int failed = source_run(restore, argv, NULL, err);
     if (file_size(more.text) > 0)
-        return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': free some space there", to);
+        return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%s': free some space there",
+                       path_brief(to, 120).text);
     return failed;
 }
 
@@ -226,7 +228,7 @@ static int plain_extract(struct restore *restore, const char *backup, const char
     const char *const argv[] = { "tar", option, "-xf", tar.text, "-C", to, NULL };
 
     if (!tar.text[0])
-        return err_set(err, ERR_BACKUP, "backup '%.100s' lacks the file %s.tar", backup, name);
+        return err_set(err, ERR_BACKUP, "backup '%s' lacks the file %s.tar", path_brief(backup, 100).text, name);
     return option[1] == 'I' ? plain_decompress(restore, option + 2, tar.text, to, err)
                             : source_run(restore, argv, NULL, err);
 }

@@ -250,8 +250,8 @@ static int reach_refuse_target(const struct restore *restore, struct lsn replaye
     if (wish->target_kind == TARGET_NAME)
         return err_set(
             err, ERR_NOT_FOUND,
-            "the WAL after %.60s has no restore point \"%s\": check the name, or name an earlier backup by --backup",
-            restore->copy.backup.name, wish->target_name);
+            "the WAL after %s has no restore point \"%s\": check the name, or name an earlier backup by --backup",
+            path_brief(restore->copy.backup.name, 60).text, wish->target_name);
     if (restore->work->result.last_commit_us != 0)
         (void)text_copy(time, sizeof time, clock_wall_text(restore->work->result.last_commit_us).text);
     return err_set(err, ERR_NOT_FOUND,

@@ -141,8 +141,9 @@ static void screen_watch_commits(const struct copy *copy, struct segment *segmen
 
 static void screen_note_prepared(const struct restore *restore, const struct segment *segment, size_t at)
 {
-    uint8_t record[RECORD_BEGINNING_BYTES + PREPARED_BYTES] = { 0 };
+    uint8_t record[RECORD_BEGINNING_BYTES + PREPARED_BYTES];
 
+    memset(record, '?', sizeof record); /* a name that goes on in the next segment has no end then */
     (void)screen_walk(segment, at, sizeof record, record, false);
     inspect_note_prepared(restore, (struct lsn){ segment->begin.at + at }, u32_at(record, RECORD_XID),
                           screen_find_data(record));

@@ -3,6 +3,7 @@
 #include <unistd.h>
 
 #include "base/text.h"
+#include "base/text_list.h"
 #include "pg/connections/conninfo.h"
 #include "pg/connections/postmaster.h"
 #include "worker/restore/parts.h"
@@ -86,5 +87,15 @@ const char *session_ask(PGconn *session, const char *sql, char *ret)
     AUTO_ROWS rows = session ? PQexec(session, sql) : NULL;
 
     (void)text_copy(ret, TEXT_SIZE, PQntuples(rows) > 0 ? PQgetvalue(rows, 0, 0) : "");
+    return ret;
+}
+
+const char *session_list(PGconn *session, const char *sql, char *ret)
+{
+    AUTO_ROWS rows = session ? PQexec(session, sql) : NULL;
+
+    ret[0] = '\0';
+    for (int i = 0; i < PQntuples(rows); i++)
+        text_list_add(ret, TEXT_SIZE, "%s", PQgetvalue(rows, i, 0));
     return ret;
 }

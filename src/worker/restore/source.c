@@ -63,8 +63,8 @@ int source_check_full(const struct places *places, struct err *err)
     (void)folder_open(&spaces, path_of("%s/pg_tblspc", places->data.text).text, NULL);
     for (; path; path = folder_next(&spaces) ? spaces.path.text : NULL)
         if (file_exists(path) && file_room(path, 0) < SPARE_BYTES / 2)
-            return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%.120s': free some space there",
-                           path);
+            return err_set(err, ERR_NO_SPACE, "the copy has nearly filled the disk of '%s': free some space there",
+                           path_brief(path, 120).text);
     return 0;
 }
 
@@ -220,8 +220,8 @@ int source_check_room(const struct work *work, const struct places *places, uint
         return 0;
     return err_set(err, ERR_NO_SPACE,
                    "the restored copy needs %" PRIu64 " MB beside the present data, and %" PRIu64
-                   " MB are free: free some space in '%.80s'",
-                   (bytes + SPARE_BYTES) >> 20, room >> 20, path_parent(places->data.text).text);
+                   " MB are free: free some space in '%s'",
+                   (bytes + SPARE_BYTES) >> 20, room >> 20, path_brief(path_parent(places->data.text).text, 80).text);
 }
 
 int source_link_tablespace(struct restore *restore, uint32_t oid, const char *hint, struct path *ret, struct err *err)

@@ -54,9 +54,9 @@ static int source_adopt_tablespace(struct restore *restore, const struct folder 
     if (file_is_same(link->path.text,
                      path_of("%s/pg_tblspc/%s", restore->work->config.data_directory, link->name).text))
         return err_set(err, ERR_REFUSED,
-                       "the backup's link pg_tblspc/%s leads to the tablespace in use, '%.80s': let it lead to the "
+                       "the backup's link pg_tblspc/%s leads to the tablespace in use, '%s': let it lead to the "
                        "backup's own copy",
-                       link->name, theirs.text);
+                       link->name, path_brief(theirs.text, 80).text);
     int failed = source_link_tablespace(restore, (uint32_t)strtoul(link->name, NULL, 10), theirs.text, &own, err);
     if (!failed && !file_is_same(own.text, theirs.text))
         failed = source_copy(restore, theirs.text, own.text, err);

@@ -178,7 +178,7 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
 {
     struct work *work = check->upgrade.work;
     AUTO_ROWS rows = client_query(old,
-                                  "SELECT (SELECT min(gid) FROM pg_prepared_xacts), current_setting('archive_mode') <> "
+                                  "SELECT EXISTS (SELECT FROM pg_prepared_xacts), current_setting('archive_mode') <> "
                                   "'off', current_setting('archive_command') ~* 'pgbackrest', pg_is_in_recovery()",
                                   0, NULL, "could not ask the server", err);
 
@@ -186,11 +186,14 @@ static int check_primary(struct check *check, PGconn *old, struct err *err)
         return -ERR_DB_QUERY;
     if (value_is_true(rows, 0, 3))
         return err_set(err, ERR_REFUSED, "this node is not the primary any more: run the upgrade again");
-    if (!PQgetisnull(rows, 0, 0))
-        work_refuse(work,
-                    "pg_upgrade cannot keep the prepared transaction '%.80s': end it by COMMIT PREPARED or ROLLBACK "
-                    "PREPARED",
-                    first_value(rows, 0));
+    struct names prepared = { 0 };
+    if (value_is_true(rows, 0, 0) &&
+        names_ask(&prepared, old, "SELECT quote_literal(gid) FROM pg_prepared_xacts ORDER BY gid", err) < 0)
+        return -ERR_DB_QUERY;
+    if (prepared.text[0])
+        work_refuse(
+            work, "pg_upgrade cannot keep the prepared transaction %s: end it by COMMIT PREPARED or ROLLBACK PREPARED",
+            prepared.text);
     if (value_is_true(rows, 0, 2) && !work->settings.post_upgrade[0])
         work_note(work, "pgBackRest takes no WAL of the new version until it knows that version, its pg1-path is right "
                         "on each node, and "

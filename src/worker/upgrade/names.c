@@ -1,22 +1,12 @@
-/* names.c - lists of names for people, and how a loss is told with them. */
+/* names.c - tells a loss with the names of what it concerns, and again when these change. */
 #include "base/crc.h"
-#include "base/text.h"
-#include "base/utf8.h"
+#include "base/text_list.h"
 #include "worker/upgrade/parts.h"
 
 void names_add(struct names *names, const char *name)
 {
-    const size_t room = sizeof names->text - sizeof " and 4294967295 more" - names->length;
-    char *end = names->text + names->length;
-
     names->sum = names->sum * 31 + crc_of((const uint8_t *)name, strlen(name));
-    if (names->length == 0 || (names->omitted == 0 && strlen(", ") + strlen(name) < room)) {
-        (void)text_print(end, room, "%s%s", names->length ? ", " : "", name);
-        utf8_make_printable(end, "");
-        names->length += strlen(end);
-    } else {
-        (void)text_print(end, sizeof names->text - names->length, " and %u more", ++names->omitted);
-    }
+    text_list_add(names->text, sizeof names->text, "%s", name);
 }
 
 int names_ask(struct names *names, PGconn *server, const char *sql, struct err *err)

@@ -107,10 +107,8 @@ int column_versions_bindir(const struct upgrade *upgrade, struct path *ret, stru
 /* differences.c. What these and the following functions find is a note or a refusal of the task, and no error. */
 
 struct names {
-    char text[NAMES_SIZE]; /* with commas; a long list ends in " and 7 more" */
-    size_t length;         /* of the text without that ending */
-    unsigned omitted;
-    uint32_t sum; /* of all names, also the omitted ones */
+    char text[NAMES_SIZE]; /* base/text_list.h */
+    uint32_t sum;          /* of all names, also the omitted ones */
 };
 void names_add(struct names *names, const char *name);
 /* Adds the first column of a query. */

@@ -12,7 +12,7 @@ import zoneinfo
 
 import manual
 import named_problems
-from checks import expect
+from checks import expect, hold
 from helpers.backups import each_case, lose_all_data, overwrite, sees
 from helpers.disks import SmallDisks
 from restoring import (ARCHIVE_S, BARE, RESTORE_S, ArchivingCluster, check_marks, checksums, commit, look, make_marks, mark,
@@ -183,7 +183,7 @@ class ZonedCluster(ArchivingCluster):
 
     def __init__(self, *args, **kwargs):
         super().__init__(*args, **kwargs)
-        self.conf += f"timezone = '{ZONE}'\nmax_prepared_transactions = 2\n"
+        self.conf += f"timezone = '{ZONE}'\nmax_prepared_transactions = 6\n"
 
 
 def other_system(cluster):
@@ -295,6 +295,44 @@ def restore_is_usable(stage, note):
         expect(restore(primary, "--to", "2025-11-02 01:30", *source, check=False), "comes twice")
         expect(restore(primary, "--to", "31/31/2025 01:30", *source, check=False), "is not a time")
     each_case(primary, note, dropped_database, what_remains, lock_in_earlier_segment, typed_times)
+
+
+def check_list(said, before, names):
+    """The list behind these words has some of the names whole, and counts all others."""
+    found = re.search(rf"{before} (.*?)(?: and (\d+) more)?\.(?: |$)", said)
+    shown = found[1].split(", ") if found else []
+    hold(f"the list after '{before}' is complete or counted: {said}",
+         found and set(shown) <= set(names) and len(shown) + int(found[2] or 0) == len(names))
+
+
+@scenario(durability=(), bare=BARE)
+def restore_lists_are_counted(stage, _note):
+    """a restore's warnings name tables, prepared transactions and subscriptions in full, and count the others"""
+    cluster = new_cluster(stage, data=1, witnesses=0, kind=ZonedCluster)
+    primary = cluster.primary()
+    tables = [f"public.staging_orders_{number:02}" for number in range(20)]
+    prepared = [f"'{number}_it''s_{'x' * 192}'" for number in range(6)]
+    feeds = [f"feed_of_a_distant_warehouse_{number:02}" for number in range(12)]
+    primary.sql("".join(f"CREATE UNLOGGED TABLE {table} ();" for table in tables) + "".join(
+        f"CREATE SUBSCRIPTION {feed} CONNECTION 'dbname=none' PUBLICATION none WITH (connect = false);" for feed in feeds),
+                database="app")
+    for name in prepared[:3]:
+        primary.sql(f"BEGIN; PREPARE TRANSACTION {name}")
+    source = ("--backup", cluster.back_up())
+    for name in prepared[3:]:
+        primary.sql(f"BEGIN; PREPARE TRANSACTION {name}")
+    target = mark(cluster, "a")
+    mark(cluster, "b")
+    said = restore(primary, "--to", target, *source)
+    check_list(said, "leaves them empty:", [f"{table} in app" for table in tables])
+    check_list(said, "hold their locks:", prepared)
+    check_list(said, "since the target:", feeds)
+    restore(primary, "--cancel")
+    for name in prepared[:5]:
+        primary.sql(f"ROLLBACK PREPARED {name}")
+    target = mark(cluster, "c")
+    mark(cluster, "d")
+    expect(restore(primary, "--to", target, *source), f"hold their locks: {prepared[5]}. After")
 
 
 @scenario(durability=(), bare=BARE)
