@@ -59,6 +59,7 @@ struct wal_saver {
 struct served_certificate {
     int64_t end_s; /* of the one that the server has loaded; 0: it has none */
     bool self_signed;
+    bool is_of_hosts; /* pg_hosts.conf names it */
     int64_t read_at_us;
 };
 

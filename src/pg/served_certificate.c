@@ -12,6 +12,7 @@
 #include "net/certificate.h"
 #include "pg/adapter.h"
 #include "pg/files/named_paths.h"
+#include "pg/host_certificates.h"
 
 #define EVERY_US INT64_C(1500000)
 
@@ -27,9 +28,13 @@ static void served_certificate_read(struct pg *pg)
     struct served_certificate *served = &pg->certificate;
     const struct probe *probe = &pg->probe;
     char path[PATH_MAX] = "";
+    struct host_certificates hosts;
     struct stat file;
 
-    if (probe->answer.ssl || !probe->conn)
+    served->is_of_hosts = (probe->answer.ssl || !probe->conn) && host_certificates_find_first(&pg->config, &hosts);
+    if (served->is_of_hosts)
+        (void)text_copy(path, sizeof path, hosts.certificate.text);
+    else if (probe->answer.ssl || !probe->conn)
         named_paths_visit(&pg->config, served_certificate_note, path);
     if (!path[0] || stat(path, &file) < 0)
         served->end_s = 0;
@@ -52,6 +57,9 @@ const char *pg_check_certificate(struct pg *pg)
     bool verified = refused || (!served->self_signed && pg->probe.conn);
     if (served->end_s == 0 || served->end_s > clock_wall_us() / 1000000 || !verified)
         return "";
+    if (served->is_of_hosts)
+        return "a certificate of pg_hosts.conf has expired, so clients that verify it cannot connect: renew its file, "
+               "and reload PostgreSQL";
     return "PostgreSQL's certificate has expired, so clients that verify it cannot connect: renew the file of "
            "ssl_cert_file, and reload PostgreSQL";
 }

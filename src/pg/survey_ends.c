@@ -8,6 +8,7 @@
 #include "base/text.h"
 #include "net/pem_end.h"
 #include "pg/connections/conninfo.h"
+#include "pg/host_certificates.h"
 
 enum { FILE_CERTIFICATE, FILE_AUTHORITY, FILE_LIST, FILES };
 
@@ -44,10 +45,14 @@ static void survey_ends_take_tls(const struct pg_config *config, const struct en
     char server[FILES][CONNINFO_SIZE];
     char client[FILES][CONNINFO_SIZE];
     struct end *list = ends->list;
+    struct host_certificates hosts;
+    const bool by_hosts = host_certificates_find_first(config, &hosts);
     struct stat file;
 
     for (int i = 0; i < FILES; i++) {
-        const char *name = PQgetvalue(rows, 0, 1 + i);
+        const char *name = by_hosts && i == FILE_CERTIFICATE ? hosts.certificate.text
+                           : by_hosts && i == FILE_AUTHORITY ? hosts.authority.text
+                                                             : PQgetvalue(rows, 0, 1 + i);
         bool relative = name[0] && name[0] != '/';
         (void)text_print(server[i], sizeof server[i], "%s%s%s", relative ? config->data_directory : "",
                          relative ? "/" : "", name);

@@ -59,7 +59,8 @@ bool places_is_dropped(const char *name, uint64_t major)
 
 static bool config_is_left_out(const void *ctx, const char *name)
 {
-    static const char *const of_host[] = { "data_directory", "hba_file", "ident_file", "external_pid_file" };
+    static const char *const of_host[] = { "data_directory", "hba_file", "hosts_file", "ident_file",
+                                           "external_pid_file" };
     const struct copy *copy = ctx;
 
     for (size_t i = 0; copy->borrowed && i < ARRAY_LEN(of_host); i++)
@@ -322,7 +323,7 @@ static int config_borrow(const struct work *work, struct copy *copy)
 
 int places_copy_own(const struct work *work, const struct layout *layout, struct err *err)
 {
-    static const char *const apart[] = { "postgresql.conf", "pg_hba.conf", "pg_ident.conf" };
+    static const char *const apart[] = { "postgresql.conf", "pg_hba.conf", "pg_hosts.conf", "pg_ident.conf" };
     struct copy copy = { .layout = layout, .place = &layout->places[PLACE_DATA], .err = err };
     const struct pg_config view = layout_view(work, copy.place->candidate.text, "");
     bool lost = config_is_lost(work, layout);

@@ -39,9 +39,9 @@ bool kept_is_of_server(const char *name)
     static const char names[] =
         " PG_VERSION base global pg_commit_ts pg_dynshmem pg_logical pg_multixact pg_notify pg_replslot pg_serial"
         " pg_snapshots pg_stat pg_stat_tmp pg_subtrans pg_tblspc pg_twophase pg_wal pg_xact pg_upgrade_output.d"
-        " postgresql.conf postgresql.auto.conf postgresql.auto.conf.tmp pg_hba.conf pg_ident.conf postmaster.pid"
-        " postmaster.opts current_logfiles current_logfiles.tmp backup_label backup_label.old backup_manifest"
-        " tablespace_map tablespace_map.old promote logrotate recovery.signal ";
+        " postgresql.conf postgresql.auto.conf postgresql.auto.conf.tmp pg_hba.conf pg_ident.conf pg_hosts.conf"
+        " postmaster.pid postmaster.opts current_logfiles current_logfiles.tmp backup_label backup_label.old"
+        " backup_manifest tablespace_map tablespace_map.old promote logrotate recovery.signal ";
 
     if (strlen(name) > strlen(FILE_DRAFT) && strcmp(name + strlen(name) - strlen(FILE_DRAFT), FILE_DRAFT) == 0)
         return true;

@@ -1,7 +1,9 @@
 /* test_pg_preserve_files.c - the node's own files outlive what pg_rewind and a clone do to a data directory. */
 #include "pg_host.h"
 
+#include "base/text.h"
 #include "pg/files/own_files.h"
+#include "pg/files/tls_files.h"
 
 static void in_data(const char *script)
 {
@@ -152,12 +154,50 @@ static void only_a_missing_segment_is_taken_for_lost_wal(void)
     host_close(pg);
 }
 
+static bool is_own(const struct pg_config *config, const char *name)
+{
+    static struct own_files files;
+    bool found = false;
+
+    own_files_find(config, &files);
+    for (unsigned i = 0; i < files.count; i++)
+        found = found || strcmp(files.list[i].name, name) == 0;
+    return found;
+}
+
+static void hosts_file_names_own_files(void)
+{
+    static const char *const names[] = { "a.crt", "a b.key", "ca.crt", "ask", "b.pem", "names", "sites/b.conf" };
+    static struct pg_config config;
+    struct err err = { 0 };
+
+    host_begin("preserve-hosts");
+    host_make_data();
+    (void)text_print(config.data_directory, sizeof config.data_directory, "%s/data", host_top);
+    in_data("echo 19 >PG_VERSION; mkdir sites; touch a.crt 'a b.key' ca.crt ask b.pem; echo 'x y.crt y.key' >names;"
+            "echo '# z z.crt z.key' >pg_hosts.conf; echo 'ssl_sni = on' >postgresql.conf");
+    CU_ASSERT(tls_files_check(&config, &err) < 0 && strstr(err.text, "ssl_cert_file"));
+    in_data("echo '* a.crt \"a b.key\" ca.crt \"./ask now\" on\ninclude_dir sites' >>pg_hosts.conf;"
+            "echo '@../names b.pem b.pem \"\"\ninclude ../pg_hosts.conf' >sites/b.conf");
+    for (size_t i = 0; i < ARRAY_LEN(names); i++)
+        CU_ASSERT(is_own(&config, names[i]));
+    CU_ASSERT(!is_own(&config, "y.key") && !is_own(&config, "z.key"));
+    CU_ASSERT_EQUAL(tls_files_check(&config, &err), 0);
+    in_data("rm b.pem");
+    CU_ASSERT(tls_files_check(&config, &err) < 0 && strstr(err.text, "b.pem"));
+    in_data("echo '* a.crt c.key' >other; touch c.key; echo \"hosts_file = 'other'\" >>postgresql.conf");
+    CU_ASSERT(is_own(&config, "c.key") && is_own(&config, "other") && tls_files_check(&config, &err) == 0);
+    in_data("echo 'ssl_sni = off' >>postgresql.conf");
+    CU_ASSERT(is_own(&config, "c.key") && tls_files_check(&config, &err) < 0);
+}
+
 static const struct unit_test tests[] = {
     { "all that the configuration names outlives a rewind, and links do not hinder it", own_files_outlive_a_rewind },
     { "it outlives a rewind that fails", own_files_outlive_a_rewind_that_fails },
     { "it outlives a clone, which has the mode of its source", own_files_outlive_a_clone },
     { "an obstacle is named before anything changes", an_obstacle_is_named_before_anything_changes },
     { "files of PostgreSQL are never the node's own", files_of_postgres_are_never_the_nodes_own },
+    { "pg_hosts.conf names own files, which take the place of ssl_cert_file", hosts_file_names_own_files },
     { "only a missing segment is taken for lost WAL", only_a_missing_segment_is_taken_for_lost_wal },
 };
 

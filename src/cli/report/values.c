@@ -17,7 +17,8 @@ static const char *const values_conninfo_keys[] = { "host",    "hostaddr",      
 /* The parameters of PostgreSQL whose values stay although they are neither numbers nor booleans. */
 static const char values_harmless_parameters[] =
     " archive_mode cluster_name data_directory default_transaction_isolation dynamic_shared_memory_type hba_file"
-    " huge_pages ident_file lc_messages listen_addresses log_destination log_directory log_min_messages log_statement"
+    " hosts_file huge_pages ident_file lc_messages listen_addresses log_destination log_directory log_min_messages"
+    " log_statement"
     " log_timezone password_encryption primary_slot_name recovery_target_action recovery_target_timeline"
     " shared_preload_libraries synchronized_standby_slots synchronous_commit synchronous_standby_names timezone"
     " unix_socket_directories wal_compression wal_level wal_sync_method ";

@@ -9,6 +9,7 @@
 #include "pg/clone/clone_connection.h"
 #include "pg/connections/rights_functions.h"
 #include "pg/files/hba.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 #include "pg/files/start_file.h"
@@ -56,8 +57,7 @@ static bool clone_files_need_function(PGconn *connection)
     return rows && PQntuples(rows) == 1;
 }
 
-/* Appends the file's content. *ret_missing: there is no such file. */
-static int clone_files_fetch(PGconn *connection, const char *path, struct buf *ret, bool *ret_missing, struct err *err)
+int clone_files_fetch(PGconn *connection, const char *path, struct buf *ret, bool *ret_missing, struct err *err)
 {
     const char *values[] = { path };
     char sql[128];
@@ -135,7 +135,7 @@ int clone_files_find(struct clone_files *files, const struct clone_options *opti
 
 static int clone_files_read_one(const struct clone_reader *reader, const char *path, const char *name, struct err *err);
 
-static bool clone_files_has(const struct clone_files *files, const char *name)
+bool clone_files_has(const struct clone_files *files, const char *name)
 {
     for (unsigned i = 0; i < files->count; i++)
         if (strcmp(files->files[i].name, name) == 0)
@@ -305,7 +305,7 @@ int clone_files_read(struct clone_files *files, const struct clone_options *opti
         return -ERR_DB_CONN;
     AUTO_ROWS rows = clone_query(connection,
                                  "SELECT current_setting('data_directory'), current_setting('hba_file')"
-                                 ", current_setting('ident_file')",
+                                 ", current_setting('ident_file'), current_setting('hosts_file', true)",
                                  0, NULL, err);
     if (!rows)
         return -ERR_DB_QUERY;
@@ -325,6 +325,9 @@ int clone_files_read(struct clone_files *files, const struct clone_options *opti
         failed = clone_files_read_one(&reader, path.text, "pg_hba.conf", err);
     if (!failed)
         failed = clone_files_read_one(&reader, PQgetvalue(rows, 0, 2), "pg_ident.conf", err);
+    /* In another place, it comes with the data or belongs to the host. */
+    if (!failed && strcmp(PQgetvalue(rows, 0, 3), path_in(files->source, HOSTS_FILE).text) == 0)
+        failed = clone_files_read_one(&reader, PQgetvalue(rows, 0, 3), HOSTS_FILE, err);
     return failed;
 }
 

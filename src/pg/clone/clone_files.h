@@ -43,12 +43,20 @@ int clone_files_find(struct clone_files *files, const struct clone_options *opti
 /* Reads all files into memory. ERR_DB_QUERY, ERR_TOO_BIG. */
 int clone_files_read(struct clone_files *files, const struct clone_options *options, struct err *err);
 
+/* Whether it has read a file with this name. */
+bool clone_files_has(const struct clone_files *files, const char *name);
+
+struct pg_conn;
+/* Appends the content of one file of the source. *ret_missing: there is no such file. */
+int clone_files_fetch(struct pg_conn *connection, const char *path, struct buf *ret, bool *ret_missing,
+                      struct err *err);
+
 /* Files for TLS that the source's settings name outside the data directory. */
 struct clone_tls {
     struct clone_tls_file {
         char setting[NAME_SIZE];
         char path[PATH_SIZE];
-    } files[6];
+    } files[32];
     unsigned count;
 };
 

@@ -5,6 +5,7 @@
 
 #include "base/file.h"
 #include "pg/clone/clone_files.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -85,6 +86,8 @@ void clone_files_host_settings(const struct clone_files *files, const struct pg_
         (void)snprintf(value, sizeof value, "%s/pg_ident.conf", files->target);
         host_settings_add(ret, "ident_file", value);
     }
+    if (copied ? clone_files_has(files, HOSTS_FILE) : host_settings_in_block(text, "hosts_file"))
+        host_settings_add(ret, "hosts_file", path_in(files->target, HOSTS_FILE).text);
     if (strcmp(own.port[0] ? own.port : PORT_DEFAULT, files->port) != 0 || host_settings_in_block(text, "port"))
         host_settings_add(ret, "port", own.port[0] ? own.port : PORT_DEFAULT);
     if (clone_host_find_addresses(files, own.host, value, sizeof value) ||

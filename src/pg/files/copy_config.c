@@ -29,6 +29,7 @@ static const struct {
     { "archive_cleanup_command", NULL },
     { "external_pid_file", NULL },
     { "hba_file", NULL },
+    { "hosts_file", NULL },
     { "ident_file", NULL },
     { "log_directory", NULL },
     { "recovery_end_command", NULL },

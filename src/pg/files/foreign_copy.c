@@ -42,9 +42,9 @@ static bool foreign_is_setting(const struct pg_config *config, const char *name,
             return true;
     if (strcmp(name, "data_directory") == 0)
         return !file_is_same(value, config->data_directory);
-    if (strcmp(name, "hba_file") == 0 || strcmp(name, "ident_file") == 0) {
-        const char *usual = name[0] == 'h' ? "pg_hba.conf" : "pg_ident.conf";
-        return !file_is_same(value, path_beside(settings_file_main_path(config).text, usual).text);
+    if (strcmp(name, "hba_file") == 0 || strcmp(name, "ident_file") == 0 || strcmp(name, "hosts_file") == 0) {
+        const struct path usual = text_of("pg_%.*s.conf", (int)strcspn(name, "_"), name);
+        return !file_is_same(value, path_beside(settings_file_main_path(config).text, usual.text).text);
     }
     return (strcmp(name, "unix_socket_directories") == 0 || strcmp(name, "log_directory") == 0) &&
            foreign_lacks_directory(value);

@@ -8,7 +8,9 @@
 #include "base/path.h"
 #include "base/text.h"
 #include "pg/connections/conninfo.h"
+#include "pg/connections/programs.h"
 #include "pg/files/hba.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -21,6 +23,7 @@ struct walk {
     void *context;
     unsigned circle_files;           /* that were met since the first one that was nested too deeply */
     named_setting_fn *visit_setting; /* may be NULL */
+    hosts_file_fn *visit_command;    /* of pg_hosts.conf; may be NULL */
 };
 
 /* A file that is being read. */
@@ -76,6 +79,22 @@ static void named_paths_include(const struct reading *reading, const char *how, 
         named_paths_read(reading, path.text, reading->rules);
 }
 
+/* Its keys count also while ssl_sni is off, because a reload can turn that on. */
+static void named_paths_of_hosts(const struct walk *walk, const char *setting, const char *path)
+{
+    walk->visit(walk->context, setting, path);
+    (void)hosts_file_visit(walk->config->data_directory, path,
+                           &(struct hosts_visitor){ walk->visit, walk->visit_command, walk->context });
+}
+
+static void named_paths_of_default_hosts(const struct walk *walk)
+{
+    const struct path path = hosts_file_default(walk->config);
+
+    if (file_exists(path.text) || programs_major(walk->config->data_directory) >= HOSTS_FILE_MAJOR)
+        named_paths_of_hosts(walk, "include", path.text);
+}
+
 static int named_paths_of_setting(void *context, const char *name, const char *value, struct err *err)
 {
     const struct reading *reading = context;
@@ -85,6 +104,8 @@ static int named_paths_of_setting(void *context, const char *name, const char *v
         reading->walk->visit_setting(reading->walk->context, reading->path, name, value);
     if (value[0] && settings_text_is_include(name))
         named_paths_include(reading, name, value);
+    if (text_is_same(name, "hosts_file"))
+        named_paths_of_hosts(reading->walk, "hosts_file", path_in(reading->walk->config->data_directory, value).text);
     for (size_t i = 0; i < ARRAY_LEN(file_settings); i++) {
         if (!text_is_same(name, file_settings[i].name))
             continue;
@@ -138,7 +159,7 @@ static void named_paths_of_raftmgr(const struct walk *walk)
 
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context)
 {
-    struct walk walk = { config, visit, context, 0, NULL };
+    struct walk walk = { config, visit, context, 0, NULL, NULL };
     const struct path main_conf = settings_file_main_path(config);
     const struct reading settings = { &walk, main_conf.text, false, 0 };
     const struct reading rules = { &walk, main_conf.text, true, 0 };
@@ -149,6 +170,7 @@ void named_paths_visit(const struct pg_config *config, named_path_fn *visit, voi
     named_paths_of_raftmgr(&walk);
     named_paths_include(&rules, "include", "pg_hba.conf");
     named_paths_include(&rules, "include", "pg_ident.conf");
+    named_paths_of_default_hosts(&walk);
     named_paths_include(&settings, "include", main_conf.text);
     named_paths_read(&settings, path_in(config->data_directory, "postgresql.auto.conf").text, false);
 }
@@ -163,7 +185,7 @@ static void named_paths_pass_over(void *context, const char *setting, const char
 void named_paths_each_setting_from(const struct pg_config *config, const char *first, named_setting_fn *visit,
                                    void *context)
 {
-    struct walk walk = { config, named_paths_pass_over, context, 0, visit };
+    struct walk walk = { config, named_paths_pass_over, context, 0, visit, NULL };
     const struct reading top = { .walk = &walk };
 
     named_paths_read(&top, first, false);
@@ -195,11 +217,22 @@ static void named_paths_of_command(void *context, const char *file, const char *
     }
 }
 
+static void named_paths_of_passphrase(void *context, const char *setting, const char *command)
+{
+    named_paths_of_command(context, "", setting, command);
+}
+
 void named_paths_visit_scripts(const struct pg_config *config, named_path_fn *visit, void *context)
 {
-    struct walk walk = { config, visit, context, 0, NULL };
+    struct walk walk = { config, visit, context, 0, NULL, NULL };
+    struct walk commands = {
+        config, named_paths_pass_over, &walk, 0, named_paths_of_command, named_paths_of_passphrase
+    };
+    const struct reading top = { .walk = &commands };
 
     named_paths_of_command(&walk, "", "restore_command", config->restore_command);
     named_paths_of_command(&walk, "", "archive_cleanup_command", config->archive_cleanup_command);
-    named_paths_each_setting(config, named_paths_of_command, &walk);
+    named_paths_read(&top, settings_file_main_path(config).text, false);
+    named_paths_read(&top, path_in(config->data_directory, "postgresql.auto.conf").text, false);
+    named_paths_of_default_hosts(&commands);
 }

@@ -12,9 +12,9 @@
 /* Gets an absolute path, at which nothing need exist, and the setting or directive that names it. */
 typedef void named_path_fn(void *context, const char *setting, const char *path);
 
-/* Visits what is included by postgresql.conf, pg_hba.conf and pg_ident.conf, the files for TLS, log_directory, and
- * the files of raftmgr.conf. Defaults come first, and the value in effect comes last. An empty value gives the data
- * directory. */
+/* Visits what is included by postgresql.conf, pg_hba.conf, pg_ident.conf and pg_hosts.conf, the files for TLS,
+ * log_directory, and the files of raftmgr.conf. Defaults come first, and the value in effect comes last. An empty value
+ * gives the data directory. */
 void named_paths_visit(const struct pg_config *config, named_path_fn *visit, void *context);
 
 /* Visits the files that archive_command and the other commands name. The daemon's loop must not call this, because it

@@ -14,6 +14,7 @@
 #include "pg/connections/programs.h"
 #include "pg/files/clone_paths.h"
 #include "pg/files/data_directory.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/named_paths.h"
 
 #define UNREADABLE "may not be read by PostgreSQL's user: allow that, or move it out"
@@ -74,7 +75,7 @@ static const char *own_files_name(const struct search *search, const char *real)
 
 static void own_files_take_setting(struct own_files *files, struct own_file *file, const char *setting)
 {
-    for (unsigned i = 0; i < files->count; i++)
+    for (unsigned i = 0; i < files->count && !hosts_file_is_field(setting); i++)
         if (strcmp(files->list[i].setting, setting) == 0)
             files->list[i].setting[0] = '\0';
     if (file)

@@ -12,6 +12,7 @@
 
 #include "base/tree.h"
 #include "pg/connections/programs.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/own_files.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/unfinished.h"
@@ -263,8 +264,9 @@ static void preserve_files_hide_key(const struct pg_config *config)
     own_files_find(config, &files);
     for (unsigned i = 0; i < files.count; i++) {
         const struct path path = path_of("%s/%s", config->data_directory, files.list[i].name);
-        if (strcmp(files.list[i].setting, "ssl_key_file") == 0 && lstat(path.text, &found) == 0 &&
-            S_ISREG(found.st_mode) && found.st_uid == geteuid())
+        const char *setting = files.list[i].setting;
+        if ((strcmp(setting, "ssl_key_file") == 0 || strcmp(setting, HOSTS_KEY) == 0) &&
+            lstat(path.text, &found) == 0 && S_ISREG(found.st_mode) && found.st_uid == geteuid())
             (void)file_set_mode(path.text, found.st_mode & S_IRWXU, NULL);
     }
 }

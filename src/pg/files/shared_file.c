@@ -28,6 +28,7 @@ static const struct {
     { "data_directory", NULL, HOSTS },
     { "external_pid_file", NULL, HOSTS },
     { "hba_file", NULL, HOSTS },
+    { "hosts_file", NULL, HOSTS },
     { "ident_file", NULL, HOSTS },
     { "listen_addresses", NULL, HOSTS },
     { "port", NULL, HOSTS },

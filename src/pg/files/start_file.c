@@ -8,6 +8,7 @@
 #include "base/path.h"
 #include "pg/connections/programs.h"
 #include "pg/files/data_sync.h"
+#include "pg/files/hosts_file.h"
 #include "pg/files/settings_file.h"
 #include "pg/files/settings_text.h"
 
@@ -81,6 +82,8 @@ int start_file_write(const struct pg_config *config, bool accepted, struct err *
                        : ".\n");
     start_file_put_default(config, "hba_file", "pg_hba.conf", &text);
     start_file_put_default(config, "ident_file", "pg_ident.conf", &text);
+    if (programs_major(config->data_directory) >= HOSTS_FILE_MAJOR)
+        start_file_put_default(config, "hosts_file", HOSTS_FILE, &text);
     if (programs_major(config->data_directory) >= SYNC_METHOD_MAJOR && data_sync_prefers_syncfs(config->data_directory))
         settings_text_put_setting(&text, "recovery_init_sync_method", "syncfs");
     buf_add(&text, "include ");

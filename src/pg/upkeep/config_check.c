@@ -22,7 +22,7 @@
 #define CHECK_EVERY_MS 2000
 #define PROGRAM_EVERY_US 5000000 /* starting a program costs more than a query */
 #define PROGRAM_MS 10000
-#define TLS_SETTINGS "ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl"
+#define TLS_SETTINGS "ssl_cert_file ssl_key_file ssl_ca_file ssl_crl_file ssl_sni ssl"
 #define INSUFFICIENT_PRIVILEGE "42501"
 
 /* The fence module is named on the command line, and gives the setting the value of the files back. PostgreSQL then

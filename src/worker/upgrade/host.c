@@ -4,6 +4,7 @@
  * Such a server must not listen where clients look for one, and its log is read by the worker. Until the seal, the huge
  * pages belong to the old server.
  */
+#include "pg/connections/programs.h"
 #include "pg/files/archive_reader.h"
 #include "worker/upgrade/parts.h"
 
@@ -17,6 +18,7 @@
 #include "base/file.h"
 
 #define PAGES_KNOWN_MAJOR 15
+#define HALF_LOCKS_MAJOR 19
 #define MEMINFO_BYTES 8192
 #define ANSWER_BYTES_MAX 4096
 
@@ -79,6 +81,17 @@ static void host_check_archive_command(struct work *work)
         work_refuse(work, "%s", err.text);
 }
 
+/* From this version on, the same value gives half as many locks. The default has doubled. */
+static void host_note_locks(struct work *work)
+{
+    const long locks = strtol(work_setting(&work->config, "max_locks_per_transaction").text, NULL, 10);
+
+    if (locks > 0 && work->order.maker && work->order.task == WORK_CHECK &&
+        work->order.wish.major >= HALF_LOCKS_MAJOR && programs_major(work->config.data_directory) < HALF_LOCKS_MAJOR)
+        work_note(work, "PostgreSQL %d needs max_locks_per_transaction = %ld for as many locks as %ld gives now.",
+                  HALF_LOCKS_MAJOR, 2 * locks, locks);
+}
+
 void host_check_settings(struct work *work)
 {
     struct path sockets = work_setting(&work->config, "unix_socket_directories");
@@ -86,6 +99,7 @@ void host_check_settings(struct work *work)
 
     host_check_addresses(work);
     host_check_archive_command(work);
+    host_note_locks(work);
     for (char *rest = sockets.text, *name; (name = strsep(&rest, ","));) {
         name += strspn(name, " \"");
         for (size_t length = strlen(name); length > 0 && strchr(" \"", name[length - 1]); length--)
