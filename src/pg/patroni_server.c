@@ -88,6 +88,22 @@ int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *
     return failed;
 }
 
+/* The startup process removes the file when it notices the promotion, which may be long before that ends. */
+int patroni_server_awaits_primary(const char *conninfo, const char *passfile, bool *ret, struct err *err)
+{
+    static const char sql[] =
+        "SELECT CASE WHEN (pg_stat_file('promote', true)).size IS NULL THEN EXISTS (SELECT FROM pg_stat_activity"
+        " WHERE backend_type = 'startup' AND wait_event IN ('RecoveryRetrieveRetryInterval', 'RecoveryWalStream',"
+        " 'RecoveryApplyDelay', 'RecoveryPause')) ELSE false END";
+    char *answer = NULL;
+
+    int failed = patroni_server_ask(conninfo, passfile, sql, NULL, NULL, &answer, err);
+    if (!failed)
+        *ret = answer && answer[0] == 't';
+    free(answer);
+    return failed;
+}
+
 int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
                               struct err *err)
 {

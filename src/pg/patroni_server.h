@@ -15,6 +15,9 @@ char *patroni_server_describe(const char *superuser, struct err *err);
 /* *ret stays as it is after an error. */
 int patroni_server_is_standby(const char *conninfo, const char *passfile, bool *ret, struct err *err);
 
+/* Whether a standby is seen to wait for its primary, which it stops doing at a promotion. *ret stays after an error. */
+int patroni_server_awaits_primary(const char *conninfo, const char *passfile, bool *ret, struct err *err);
+
 /* Drops these physical slots, and on a standby the unused logical slots of `copies`. A slot in use is an error. */
 int patroni_server_drop_slots(const char *conninfo, const char *passfile, const char *names, const char *copies,
                               struct err *err);

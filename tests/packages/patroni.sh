@@ -63,6 +63,7 @@ install_patroni() {
         sed '1c#!/opt/patroni/bin/python3' four/usr/bin/patroni >/opt/patroni/bin/patroni; chmod +x /opt/patroni/bin/patroni
         sed s,/usr/bin/,/opt/patroni/bin/, four/usr/lib/systemd/system/patroni.service >/etc/systemd/system/patroni.service
         echo PATRONI_SUPERUSER_PASSWORD=secret-super >/etc/patroni_env.conf; systemctl daemon-reload"
+    [ -z "${PATRONI_SOURCE-}" ] || tar -cC "$PATRONI_SOURCE" patroni | on "$1" "tar -xC /opt/patroni/lib/python3*/site-packages"
 }
 
 # The watchdog is off, because it would reset the machine that runs the test.

@@ -35,6 +35,11 @@
 #define DIRECTIVE(name, more) "'unit': {'directives': ['" name "'], " more "}"
 #define RAFT(partners) ", 'local': {'raft': {'self_addr': 'a', 'partner_addrs': [" partners "]}}"
 #define PARAMETER(pair) "'local': {'postgresql': {'parameters': {" pair "}}}"
+#define SITES(first, second, mode, more)                                                                               \
+    "'cluster': {'members': [{'name': 'db1', 'role': 'leader', 'host': 'a', 'site': '" first "'}, {'name': 'db2',"     \
+    " 'role': 'replica', 'state': 'running', 'host': 'b', 'site': '" second                                            \
+    "'}]}" MODE("true, 'synchronous_cross_site': '" mode "'" more)
+#define STRICT ", 'synchronous_mode_strict': true"
 #define SLOT(more) "'server': {'slots': [{'slot_name': 's', " more "}]}"
 
 static const char sound[] = "'version': '4.1.5', " WITH_REPLICA("") ", " PROBES(
@@ -171,6 +176,15 @@ static void needs_acceptance(void)
         { "'local': {'tags': {'reports': false}}", "tags" },
         { "'local': {'a\\u001b[2J\\nb': 1}", "a?[2J b" },
         { "'local': {'postgresql': {'pg_hba_replica': ['hidden']}}", "postgresql.pg_hba_replica" },
+        { "'local': {'site': 'a', 'postgresql': {'rewind': ['progress'], 'pg_hosts': ['hidden']}}", "" },
+        { "'dynamic': {'primary_race_backoff': 0, 'manage_synchronized_standby_slots': true}", "" },
+        { SITES("a", "b", "remote_only", STRICT), "" },
+        { SITES("a", "", "remote_only", ""), "synchronous_cross_site" },
+        { SITES("", "", "remote_only", ""), "" },
+        { SITES("a", "b", "prefer_remote", STRICT), "synchronous_cross_site" },
+        { SITES("a", "b", "prefer_remote", ""), "" },
+        { SITES("a", "b", "balanced", ""), "synchronous_cross_site" },
+        { SITES("a", "b", "prefer_local", ""), "" },
         { SLOT("'slot_type': 'logical'"), "logical_slots" },
         { SLOT("'slot_type': 'logical', 'failover': true"), "" },
         { "'server': {'synchronous_standby_names': '*'}, " WITH_REPLICA(", 'tags': {'nosync': true}"),
@@ -357,6 +371,12 @@ static void carries_over(void)
         { "'dynamic': {'synchronous_mode': true, 'synchronous_node_count': 3}", "synchronous_count", "1" },
         { "'dynamic': {'master_start_timeout': 900}", "primary_start_timeout", "600s" },
         { "'dynamic': {'maximum_lag_on_failover': '1000'}", "maximum_lag_on_failover", "1000B" },
+        { "'site': 'north'", "location", "north" },
+        { SITES("a", "b", "remote_only", STRICT), "synchronous_locations", "other" },
+        { SITES("a", "b", "PREFER_REMOTE", ""), "synchronous_locations", "other" },
+        { SITES("a", "a", "prefer_remote", STRICT), "synchronous_locations", "" },
+        { SITES("a", "", "remote_only", ""), "synchronous_locations", "" },
+        { SITES("a", "b", "any", ""), "synchronous_locations", "" },
         { "", "failure_timeout", "5s" },
         { "'local': {'postgresql': {'use_pg_rewind': false, 'remove_data_directory_on_rewind_failure': true}}",
           "rejoin", "follow" },
@@ -399,6 +419,11 @@ static void keeps_the_order(void)
         { gate_plan_holds, "'cluster': {'members': [{'name': 'db2', 'role': 'leader'}]}", -ERR_STALE },
         { gate_plan_holds, WITH_REPLICA("}, {'name': 'db3'"), -ERR_STALE },
         { gate_plan_holds, "'cluster': {'members': [" LEADER "]}", 0 },
+        { gate_plan_holds, "'cluster': {'members': [{'name': 'db2', 'role': 'promoted'}]}", -ERR_STALE },
+        { gate_nobody_is_promoted, "'promoted': ['db1']", 0 },
+        { gate_nobody_is_promoted, "'promoted': ['db2']", -ERR_REFUSED },
+        { gate_nobody_is_promoted, "'cluster': {'members': [{'name': 'db2', 'role': 'promoted'}]}", -ERR_REFUSED },
+        { gate_nobody_is_promoted, PROBES(ANSWERS, MOVED), 0 },
         { gate_primary_has_returned, PLAN(RETURNING) PROBES(LEADS, MOVED), 0 },
         { gate_primary_has_returned, PLAN(RETURNING) PROBES(ANSWERS, MOVED), MOVE_WAITS },
         { gate_primary_has_returned, PLAN("") PROBES(LEADS, MOVED), MOVE_WAITS },

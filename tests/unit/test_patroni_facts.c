@@ -92,7 +92,7 @@ static void refuses_an_incomplete_answer(void)
     complete_answer(answer);
     spoil_each_key(answer, answer, check_answer, "");
     spoil_each_key(answer, pick(answer, "cluster"), check_answer, "");
-    spoil_each_key(answer, pick(answer, "cluster.plan"), check_answer, "@(has_priorities|returning)");
+    spoil_each_key(answer, pick(answer, "cluster.plan"), check_answer, "@(has_priorities|crosses_sites|returning)");
     spoil_each_key(answer, member, check_answer, "");
     spoil_each_key(answer, json_array_get(pick(answer, "probes"), 0), check_answer, "");
     spoil_each_key(answer, pick(answer, "next"), check_answer, "");

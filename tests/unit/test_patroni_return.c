@@ -66,6 +66,8 @@ static void names_edits(void)
         const char *recorded;   /* the losses */
         const char *unrecorded; /* the same after a move by 0.8.0, whose first warning says so */
     } rows[] = {
+        { "pg_hosts.conf", "* a.crt b.key\n", NEXT("'pg_hosts': '* a.crt a.key'"), "pg_hosts", "? pg_hosts" },
+        { "pg_hosts.conf", "*  a.crt  a.key\n", NEXT("'pg_hosts': '* a.crt a.key'"), "", "?" },
         { "postgresql.conf", SETTINGS "# a note\nJIT = off\n", "", "", "?" },
         { "postgresql.conf", SETTINGS "archive_command = 'hidden'\n", "", "parameters", "? parameters" },
         { "postgresql.conf", SETTINGS "work_mem = 8MB\n", "", "parameters", "? parameters" },
@@ -105,6 +107,7 @@ static void names_edits(void)
         { "postgresql.conf", SETTINGS }, { "base.conf", "" },    { "raftmgr.postgresql.conf", "" },
         { "postgresql.auto.conf", "" },  { "raftmgr.conf", "" }, { "own.conf", "a.b = 1\n" },
         { "pg_hba.conf", RULES },        { "pgpass", "" },       { "pg_ident.conf", "a b c\n" },
+        { "pg_hosts.conf", "" },
     };
 
     CU_ASSERT_EQUAL(file_make_directory(unit_path(folder, sizeof folder, "edits"), 0700, NULL), 0);

@@ -8,6 +8,7 @@ the files and variables, and logs in at the REST port. The only argument is a JS
   members   further members to probe, which Patroni may have forgotten
   patches   changes of the dynamic configuration, which are made first
   store     whether to read the store if no Patroni answers, to see that one could start
+  roles     whether to read the members' keys in the store, which alone show some promotions
   voters    the synchronous standbys, which are written to the store if Patroni's strict mode would lack them
 """
 
@@ -33,6 +34,7 @@ CONNECT_S = 3
 ANSWER_S = 15
 WHOLE_S = 120
 CONFLICTS_MAX = 10
+HOSTS_FILE_VERSION = 190000
 # Only these variables are stored, for the time when Patroni does not run.
 KEPT = re.compile("PATH$|HOME$|LANG$|LD_LIBRARY_PATH$|PYTHON|PATRONI_(?!CONFIGURATION|.*HEADERS)")
 SECRET = re.compile("[^=]*(PASSWORD|TOKEN|AUTH_DATA)|.*@")
@@ -143,6 +145,25 @@ def name_voters(store: Any, name: str, voters: List[str]) -> None:
     raise Failure("the store has refused the key /sync")
 
 
+def read_roles(config: Json) -> Json:
+    """Finds who has the lock, is being promoted, or is the candidate of a failover, and whether that was only this host.
+
+    A promoted server calls itself a replica until its recovery has ended, and a paused Patroni soon forgets the promotion.
+    But it has taken the lock for it, and in the synchronous mode the key /sync too.
+    """
+    try:
+        cluster = use_store(config, lambda store: store.get_cluster())
+    except Failure:
+        return {}
+    names = [member.name for member in cluster.members if member.data.get("role") == "promoted"]
+    holders = [cluster.leader.name] if cluster.leader else []
+    if cluster.failover and cluster.failover.candidate and not cluster.failover.scheduled_at:
+        names.append(cluster.failover.candidate)
+    is_synchronous = cluster.config and is_on(cluster.config.data.get("synchronous_mode")) and cluster.sync
+    return {"promoted": [str(name) for name in names + holders],
+            "kept_lead": str(config.get("name")) in (holders or ([cluster.sync.leader] if is_synchronous else []))}
+
+
 def read_cache(config: Json) -> Optional[Json]:
     """Returns the dynamic configuration as this host's Patroni last saw it."""
     try:
@@ -185,12 +206,19 @@ def describe_logins(server: Json) -> List[Json]:
     return logins
 
 
-def correct_parameters(parameters: Json, data_directory: str) -> Json:
+def read_version(data_directory: str) -> int:
+    """Returns PostgreSQL's major version as Patroni counts it, or 0."""
+    try:
+        with open(os.path.join(data_directory, "PG_VERSION"), encoding="ascii") as file:
+            return int(file.read()) * 10000
+    except (OSError, ValueError):
+        return 0
+
+
+def correct_parameters(parameters: Json, version: int) -> Json:
     """Returns the parameters as Patroni writes them: it limits a number to its range, and leaves out an invalid value.
     If its validator cannot be used, they stay as they are."""
     try:
-        with open(os.path.join(data_directory, "PG_VERSION"), encoding="ascii") as file:
-            version = int(file.read()) * 10000
         correct = import_module("patroni.postgresql.validator").transform_postgresql_parameter_value
         # Some releases also take the names that the server knows.
         known = [set(parameters)] if correct.__code__.co_argcount > 3 else []
@@ -203,18 +231,23 @@ def correct_parameters(parameters: Json, data_directory: str) -> Json:
 
 def describe_parameters(server: Json, directory: str, has_logical_slots: bool) -> Json:
     """Returns what Patroni writes into postgresql.conf, including the recovery settings of a replica."""
-    found = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf",
-             **(server.get("recovery_conf") or {}), **server["parameters"]}
+    version, writer = read_version(server["data_dir"]), import_module("patroni.postgresql.config").ConfigHandler
+    files = {"hba_file": "pg_hba.conf", "ident_file": "pg_ident.conf"}
+    if version >= HOSTS_FILE_VERSION and hasattr(writer, "replace_pg_hosts"):
+        files["hosts_file"] = "pg_hosts.conf"
+    found = {**files, **(server.get("recovery_conf") or {}), **server["parameters"]}
     found = {name.lower(): str(value) for name, value in found.items() if value is not None}
     found["listen_addresses"], found["port"] = split_listen(server)
     found["cluster_name"] = str(server.get("scope"))
-    found.update({name: os.path.join(directory, found[name]) for name in ("hba_file", "ident_file")})
+    found.update({name: os.path.join(directory, found[name]) for name in files if name in found})
+    if hasattr(writer, "default_max_locks_per_transaction"):    # releases after 5.0.0 add it only when they write the file
+        found.setdefault("max_locks_per_transaction", str(writer.default_max_locks_per_transaction(version)))
     found.setdefault("wal_keep_size", f"{int(found.get('wal_keep_segments', 8)) * 16}MB")
     if found.get("wal_level") == "hot_standby":
         found["wal_level"] = "replica"
     if has_logical_slots:
         found["hot_standby_feedback"] = "on"
-    return correct_parameters(found, server["data_dir"])
+    return correct_parameters(found, version) if version else found
 
 
 def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
@@ -240,8 +273,8 @@ def describe_next(config: Any, dynamic: Optional[Json]) -> Json:
              "pgpass": os.path.abspath(server.get("pgpass") or os.path.expanduser("~/pgpass")),
              "permanent_slots": slots, "ignored_slots": known.get("ignore_slots") or [],
              "durability": "strict" if is_strict else "quorum" if has_mode else "async", "needs_voters": needs_voters(known)}
-    for key, parameter in (("pg_hba", "hba_file"), ("pg_ident", "ident_file")):
-        writes = parameters[parameter] == os.path.join(directory, f"{key}.conf")
+    for key, parameter in (("pg_hba", "hba_file"), ("pg_ident", "ident_file"), ("pg_hosts", "hosts_file")):
+        writes = parameters.get(parameter) == os.path.join(directory, f"{key}.conf")
         found[key] = "".join(f"{line}\n" for line in (writes and server.get(key)) or [])
     return found
 
@@ -279,7 +312,8 @@ def describe_member(member: Json) -> Json:
     """Patroni leaves out what a member does not have, or has not published yet."""
     return {"name": str(member["name"]), "role": member["role"], "port": int(member.get("port", 5432)),
             "slot": import_module("patroni.dcs").slot_name_from_member_name(str(member["name"])),
-            "tags": member.get("tags") or {}, **{key: str(member.get(key) or "") for key in ("state", "host", "api_url")},
+            "tags": member.get("tags") or {},
+            **{key: str(member.get(key) or "") for key in ("state", "host", "api_url", "site")},
             **{key: bool(member.get(key)) for key in ("pending_restart", "scheduled_restart")}}
 
 
@@ -308,8 +342,10 @@ def look(request: Json, seen: Json) -> None:
     if request.get("patches") and not url:
         raise Failure(seen["silent"])
     name, stored = str(config.get("name")), None
+    seen.update(name=name, site=str(config.get("site") or ""), promoted=[], kept_lead=False)
     seen["hides_store"] = not url and any(STORE.match(key) and value == HIDDEN for key, value in variables.items())
     if not seen["hides_store"] and not config.get("raft"):     # that store runs inside Patroni
+        seen.update(read_roles(config.copy()) if request.get("roles") and url else {})
         if request["store"] and not url:
             stored = use_store(config.copy(), lambda store: store.get_cluster())
         if request.get("voters") and keeps_voters():
@@ -326,7 +362,6 @@ def look(request: Json, seen: Json) -> None:
     config.set_dynamic_configuration(dict(dynamic or {}))
     seen["next"] = {**describe_next(config, dynamic),
                     "has_voters": bool(stored and stored.sync and stored.sync.leader == name and stored.sync.sync_standby)}
-    seen["name"] = name
     seen["config"] = {**config.copy(), "scope": str(config.get("scope"))}
     gather_recovery_settings(seen["config"]["postgresql"])
     login = seen["config"]["postgresql"]["authentication"].get("superuser", {})

@@ -62,6 +62,19 @@ struct path config_conninfo(const struct move *move, const struct plan_member *m
                    config_quote(&host, 1).text, (int)member->port, move->record.encryption);
 }
 
+struct path config_conninfo_of(const struct patroni_login *login, const struct plan_member *member)
+{
+    const struct conninfo_pair pairs[] = { { "host", member->host },
+                                           { "user", pick_text(login->options, "user") },
+                                           { "password", pick_text(login->options, "password") },
+                                           { "dbname", pick_text(login->options, "dbname") },
+                                           { "sslcert", pick_text(login->options, "sslcert") },
+                                           { "sslkey", pick_text(login->options, "sslkey") } };
+
+    return text_of("%s port=%d connect_timeout=2%s", config_quote(pairs, ARRAY_LEN(pairs)).text, (int)member->port,
+                   config_encryption(login->options).text);
+}
+
 static void config_put_node(const struct move *move, json_t *config)
 {
     const struct plan_member *self = move_member(move, move->record.name);
@@ -71,6 +84,7 @@ static void config_put_node(const struct move *move, json_t *config)
 
     config_put_number(config, "node_id", self->node_id, "");
     config_put(config, "node_name", move->record.name);
+    config_put(config, "location", move->seen.site);
     config_put(config, "conninfo", config_conninfo(move, self).text);
     config_put(config, "passfile", host_cluster_file(cluster, "pgpass").text);
     config_put(config, "data_directory", move->record.data_directory);
@@ -167,6 +181,7 @@ static void config_put_cluster(const struct move *move, json_t *config)
 
     config_put(config, "durability", move->record.plan.durability);
     config_put_number(config, "synchronous_count", move->record.plan.synchronous_count, "");
+    config_put(config, "synchronous_locations", move->record.plan.crosses_sites ? "other" : "");
     config_put_number(config, "maximum_lag_on_failover", pick_number(dynamic, "maximum_lag_on_failover", -1), "B");
     config_put_number(config, "primary_start_timeout", start_s < START_TIMEOUT_MAX_S ? start_s : START_TIMEOUT_MAX_S,
                       "s");

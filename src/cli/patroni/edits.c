@@ -119,7 +119,8 @@ static void edits_put_passwords(const struct move *move, char *text, json_t *lin
 
 static json_t *edits_new_state(void)
 {
-    return json_pack("{s:{}, s:{}, s:{}, s:{}, s:{}}", "parameters", "pg_hba", "shared_hba", "pg_ident", "pgpass");
+    return json_pack("{s:{}, s:{}, s:{}, s:{}, s:{}, s:{}}", "parameters", "pg_hba", "shared_hba", "pg_ident",
+                     "pg_hosts", "pgpass");
 }
 
 static struct path edits_path(const struct move *move, const char *name)
@@ -171,14 +172,17 @@ static int edits_read_lines(const struct move *move, json_t *state, struct err *
 {
     AUTO(buf) hba = { 0 };
     AUTO(buf) ident = { 0 };
+    AUTO(buf) hosts = { 0 };
     AUTO(buf) passwords = { 0 };
 
     if (edits_read_text(edits_path(move, "pg_hba.conf").text, &hba, err) < 0 ||
         edits_read_text(edits_path(move, "pg_ident.conf").text, &ident, err) < 0 ||
+        edits_read_text(edits_path(move, "pg_hosts.conf").text, &hosts, err) < 0 ||
         edits_read_text(move->seen.next.pgpass, &passwords, err) < 0)
         return -(int)err->code;
     edits_put_rules((const char *)hba.bytes, pick(state, "pg_hba"), pick(state, "shared_hba"));
     edits_put_rules((const char *)ident.bytes, pick(state, "pg_ident"), pick(state, "pg_ident"));
+    edits_put_rules((const char *)hosts.bytes, pick(state, "pg_hosts"), pick(state, "pg_hosts"));
     edits_put_passwords(move, (char *)passwords.bytes, pick(state, "pgpass"));
     return 0;
 }
@@ -329,11 +333,14 @@ void edits_find_losses(struct move *move, const char *config, const char *path)
     }
     edits_put_rules(move->seen.next.pg_hba, pick(next, "pg_hba"), pick(next, "pg_hba"));
     edits_put_rules(move->seen.next.pg_ident, pick(next, "pg_ident"), pick(next, "pg_ident"));
+    edits_put_rules(move->seen.next.pg_hosts, pick(next, "pg_hosts"), pick(next, "pg_hosts"));
     if (move->seen.next.pg_hba[0] || (!edits.next_is_whole && move->record.writes_hba)) {
         edits_compare_lines(&edits, "pg_hba", edits_path(move, "pg_hba.conf").text);
         edits_compare_shared_rules(&edits);
     }
     if (move->seen.next.pg_ident[0])
         edits_compare_lines(&edits, "pg_ident", edits_path(move, "pg_ident.conf").text);
+    if (move->seen.next.pg_hosts[0])
+        edits_compare_lines(&edits, "pg_hosts", edits_path(move, "pg_hosts.conf").text);
     edits_compare_lines(&edits, "pgpass", move->seen.next.pgpass);
 }

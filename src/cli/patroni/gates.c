@@ -16,10 +16,35 @@ static const struct patroni_probe *gate_find_leader(const struct move *move)
     return probe;
 }
 
+/* Patroni 5 calls the holder of the lock "promoted" until its recovery has ended. */
+static const struct patroni_member *gate_find_lock(const struct move *move)
+{
+    const struct patroni_member *leader = move_member_in_role(move, "leader");
+
+    return leader->given ? leader : move_member_in_role(move, "promoted");
+}
+
+/* A paused Patroni demotes nobody, so a promotion that ends after a start here would leave two primaries. */
+int gate_nobody_is_promoted(struct move *move, struct err *err)
+{
+    if (move->cli->options.force)
+        return 0;
+    EACH (probe, move->seen.probes) {
+        if (move_is_self(move, probe->name) || !probe->answers || probe->primary)
+            continue;
+        if (move_is(gate_find_lock(move)->name, probe->name) || facts_has_text(&move->seen.promoted, probe->name))
+            return err_set(err, ERR_REFUSED,
+                           "%s is being promoted, so this server must not be a primary too. Use --force only if you "
+                           "are sure that it stays a replica",
+                           probe->name);
+    }
+    return 0;
+}
+
 int gate_plan_holds(struct move *move, struct err *err)
 {
     const struct move_plan *plan = &move->seen.cluster.plan;
-    const struct patroni_member *leader = move_member_in_role(move, "leader");
+    const struct patroni_member *leader = gate_find_lock(move);
     const char *change = NULL;
 
     EACH (member, move->seen.cluster.members)

@@ -39,6 +39,7 @@ struct move {
     int64_t stopped_us; /* when a wait first found the server stopped; 0: it runs */
     bool has_warned_of_leader;
     bool tries_store;  /* process_ask() fails if neither a Patroni nor its store answers */
+    bool reads_roles;  /* process_ask() reads from the store who is being promoted */
     bool names_voters; /* process_ask() gives Patroni's store the record's synchronous standbys */
     struct system_user owner;
     struct invitation invitation;
@@ -130,12 +131,16 @@ void checks_find_refusals(struct move *move);
 /* config.c: the settings of raftmgr.conf as an object, and a member's connection string. */
 json_t *config_make(const struct move *move);
 struct path config_conninfo(const struct move *move, const struct plan_member *member);
+/* The same for a role of Patroni. */
+struct path config_conninfo_of(const struct patroni_login *login, const struct plan_member *member);
 /* The keywords for encryption in one of Patroni's logins, as they continue such a string. */
 struct path config_encryption(const json_t *login);
 /* Writes them as a file's text. ERR_CONFIG: raftmgrd would refuse it. */
 int config_print(const json_t *config, struct buf *ret_text, struct settings *ret, struct err *err);
 /* gates.c: whether a step is safe, by `seen`. Each returns 0, MOVE_WAITS or an error. */
 int gate_plan_holds(struct move *move, struct err *err);
+/* ERR_REFUSED if the Patroni of another member shows that it promotes its server. */
+int gate_nobody_is_promoted(struct move *move, struct err *err);
 int gate_replicas_have_stopped(struct move *move, struct err *err);
 int gate_primary_has_returned(struct move *move, struct err *err);
 int gate_server_is_noticed(struct move *move, struct err *err);

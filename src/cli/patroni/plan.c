@@ -4,6 +4,8 @@
 #include <ctype.h>
 #include <stdlib.h>
 
+#include "base/text.h"
+
 enum turn { TURN_LEADER, TURN_REPLICA, TURN_SYNCHRONOUS, TURNS };
 
 /* Synchronous standbys come last, because Patroni stops waiting for a member whose key has expired. */
@@ -75,6 +77,23 @@ static void plan_put_durability(const struct move *move, struct move_plan *plan)
     plan->synchronous_count = count > 1 ? count : 1;
 }
 
+/* raftmgr takes each different location for another one, while Patroni passes over a member without a site. */
+static bool plan_crosses_sites(const struct move *move)
+{
+    const json_t *dynamic = move->seen.cluster.dynamic;
+    const char *mode = pick_text(dynamic, "synchronous_cross_site");
+    const char *own = move_member_in_role(move, "leader")->site;
+    bool has_remote = false;
+
+    EACH (member, move->seen.cluster.members) {
+        if (!member->site[0])
+            return false;
+        has_remote = has_remote || (!move_is(member->site, own) && !pick_flag(member->tags, "nosync"));
+    }
+    return has_remote && pick_flag(dynamic, "synchronous_mode") &&
+           (text_is_same(mode, "remote_only") || text_is_same(mode, "prefer_remote"));
+}
+
 struct move_plan plan_make(struct move *move, const char *id)
 {
     const struct patroni_cluster *cluster = &move->seen.cluster;
@@ -102,5 +121,6 @@ struct move_plan plan_make(struct move *move, const char *id)
     }
     (void)plan_member_decode(NULL, &move->store, &plan.members.at[plan.members.count], NULL);
     plan_put_durability(move, &plan);
+    plan.crosses_sites = plan_crosses_sites(move);
     return plan;
 }

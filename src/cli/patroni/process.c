@@ -180,8 +180,8 @@ static int process_run_script(struct move *move, const char *request, struct buf
 static json_t *process_make_request(const struct move *move, json_t *patches)
 {
     json_t *request =
-        json_pack("{s:b, s:s, s:s, s:[], s:[], s:o*}", "store", move->tries_store, "program", move->record.program,
-                  "file", move->record.file, "members", "voters", "patches", patches);
+        json_pack("{s:b, s:b, s:s, s:s, s:[], s:[], s:o*}", "store", move->tries_store, "roles", move->reads_roles,
+                  "program", move->record.program, "file", move->record.file, "members", "voters", "patches", patches);
 
     EACH (member, move->record.plan.members)
         (void)json_array_append_new(pick(request, "members"), plan_member_encode(member));

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <netdb.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 
@@ -15,6 +16,9 @@
 #include "pg/files/settings_text.h"
 #include "pg/files/signal_files.h"
 #include "pg/patroni_server.h"
+
+#define LOOKS_MAX 10
+#define LOOK_EVERY_MS 300
 
 static const struct {
     const char *key;
@@ -103,6 +107,30 @@ int server_ask_role(const struct move *move, const struct plan_member *member, b
                                      host_cluster_file(move->cli->cluster, "pgpass").text, ret_standby, err);
 }
 
+static bool server_is_seen_waiting(const struct move *move, const char *conninfo)
+{
+    const struct path passfile = host_cluster_file(move->cli->cluster, "pgpass");
+    bool waits = false;
+
+    for (int look = 0; look < LOOKS_MAX && !waits; look++) {
+        (void)poll(NULL, 0, look > 0 ? LOOK_EVERY_MS : 0);
+        if (patroni_server_awaits_primary(conninfo, passfile.text, &waits, NULL) < 0)
+            break;
+    }
+    return waits;
+}
+
+/* A replica admits raftmgr's role only after its own command has begun. */
+static bool server_stays_standby(const struct move *move, const struct plan_member *member)
+{
+    bool stays = server_is_seen_waiting(move, config_conninfo(move, member).text);
+
+    EACH (login, move->seen.next.logins)
+        if (!stays && move_is(login->kind, "superuser") && !login->is_hidden)
+            stays = server_is_seen_waiting(move, config_conninfo_of(login, member).text);
+    return stays;
+}
+
 /* A server that does not respond counts as stopped only if its host has answered at the REST port, or refused there. */
 static int server_check_others(struct move *move, struct err *err)
 {
@@ -120,14 +148,23 @@ static int server_check_others(struct move *move, struct err *err)
                            "%s does not say whether it has been promoted. Start its host, or use --force if you are "
                            "sure that it is no primary",
                            name);
+        if (probe->answers && probe->running && !move->seen.kept_lead && !move->cli->options.force &&
+            !server_stays_standby(move, member))
+            return err_set(err, ERR_REFUSED,
+                           "%s may be in the middle of a promotion, since its server is not seen to wait for this one. "
+                           "Use --force if its log has no promotion",
+                           name);
     }
     return 0;
 }
 
 int server_check_sole_primary(struct move *move, struct err *err)
 {
+    move->reads_roles = true;
     int failed = process_ask(move, NULL, err);
-
+    move->reads_roles = false;
+    if (!failed)
+        failed = gate_nobody_is_promoted(move, err);
     return failed ? failed : server_check_others(move, err);
 }
 

@@ -5,6 +5,7 @@
  */
 #include "cli/patroni/move.h"
 
+#include "base/text.h"
 #include "pg/files/settings_text.h"
 
 enum where { LOCAL = 1, DYNAMIC = 2, BOTH = LOCAL | DYNAMIC };
@@ -29,7 +30,7 @@ static struct rule settings_find_rule(const char *key)
     for (size_t i = 0; i < ARRAY_LEN(rules); i++)
         if (move_matches(rules[i].keys, key))
             return rules[i];
-    if (move_matches("postgresql.@(parameters|pg_hba|pg_ident)_@(primary|replica|standby_leader)?(.*)", key))
+    if (move_matches("postgresql.@(parameters|pg_hba|pg_hosts|pg_ident)_@(primary|replica|standby_leader)?(.*)", key))
         return (struct rule){ BOTH, NULL, FATE_LOST, key, "each host keeps its present value when its role changes" };
     return (struct rule){ BOTH, NULL, FATE_LOST, key, "rmctl does not know this key" };
 }
@@ -100,6 +101,34 @@ static bool settings_is_off(const struct move *move, const char *key, const json
     return !pick_flag(mode && move_matches("watchdog.*", key) ? mode : value, "");
 }
 
+/* `carried` is the rule for a value that raftmgr has too. */
+static struct rule settings_judge_sites(const struct move *move, const char *mode, struct rule carried)
+{
+    static const char name[] = "synchronous_cross_site";
+    const bool is_remote = text_is_same(mode, "remote_only") || text_is_same(mode, "prefer_remote");
+    bool has_site = false;
+
+    EACH (member, move->seen.cluster.members)
+        has_site = has_site || member->site[0];
+    if (!has_site || !pick_flag(move->seen.cluster.dynamic, "synchronous_mode"))
+        return settings_unneeded("Patroni ignores it without sites and synchronous_mode");
+    if (is_remote && !move->record.plan.crosses_sites)
+        return (struct rule){ DYNAMIC, NULL, FATE_LOST, name,
+                              "any standby will confirm commits, unless each member has a site, and a standby without "
+                              "nosync has another one than the leader" };
+    if (text_is_same(mode, "prefer_remote") && move_is(move->record.plan.durability, "strict"))
+        return (
+            struct rule){ DYNAMIC, NULL, FATE_LOST, name,
+                          "strict commits will wait for a standby at another site, even while only local ones run" };
+    if (text_is_same(mode, "balanced"))
+        return (
+            struct rule){ DYNAMIC, NULL, FATE_LOST, name,
+                          "any standby will confirm commits: consider synchronous_locations = other after the move" };
+    if (text_is_same(mode, "local_only") || text_is_same(mode, "prefer_local"))
+        return (struct rule){ DYNAMIC, NULL, FATE_LOST, NULL, "the fastest standbys confirm commits, at any site" };
+    return carried;
+}
+
 static struct rule settings_judge(const struct move *move, enum where where, const char *key, const json_t *value)
 {
     struct rule rule = settings_find_rule(key);
@@ -116,6 +145,8 @@ static struct rule settings_judge(const struct move *move, enum where where, con
         return settings_unneeded("Patroni ignores it in this place");
     if (settings_is_member_slot(move, key))
         return settings_unneeded("the move drops this slot of a member, who gets one of raftmgr");
+    if (strcmp(key, "synchronous_cross_site") == 0)
+        return settings_judge_sites(move, pick_text(value, ""), rule);
     if (strcmp(key, "tags.sync_priority") == 0 && pick_number(value, "", 1) <= 1)
         return settings_find_rule("tags.nosync");
     if (strcmp(key, "restapi.verify_client") == 0 && !pick_is(value, "", "required"))

@@ -13,12 +13,14 @@ from cgroups import Cgroup
 from checks import expect, hold
 from cluster import Cluster, Node, server_major
 from helpers.hosts import Machine
+from patroni_region import SOURCE
 from place import send
-from shell import now_us, run, wait_for, write_file
+from shell import now_us, read_file, run, wait_for, write_file
 from trial import scenario, variant
 
 PATRONI = "/usr/bin/patroni"
 CONFIG = "/etc/raftmgr/raftmgr.conf"
+CHECKOUT = Path(__file__).resolve().parents[3]
 WAIT_S = 90
 APPLICATION = ("CREATE ROLE writer LOGIN", "CREATE DATABASE app OWNER writer")
 TABLE = ("CREATE TABLE live_rows (id bigint PRIMARY KEY, sent_us bigint NOT NULL, host text NOT NULL);"
@@ -33,6 +35,8 @@ class PatroniNode(Node):
         self.machine = Machine(self)
         self.mounts = self.host.children[-1].pid
         self.patroni = None
+        if SOURCE:
+            self.host.variables["PYTHONPATH"] = SOURCE
         for directory, mode in (("/var/lib/raftmgr", 0o700), ("/run/raftmgr", 0o711)):  # as the package makes them
             os.makedirs(self.inside(directory), mode, exist_ok=True)
             os.chown(self.inside(directory), *cluster.place.owner)
@@ -287,6 +291,15 @@ def as_service(node):
         group.remove()
 
 
+def plan_move(leader):
+    """Without raftmgrd's unit, the check ends with a refusal. The report is complete nevertheless."""
+    with as_service(leader) as variables:
+        said = leader.machine.rmctl("migrate", "--dry-run", "--json", leader.host.path("patroni.yml"), or_status=1,
+                                    variables=variables)
+    expect(said, '"raftmgr_conf"')
+    return json.JSONDecoder().raw_decode(said)[0]
+
+
 @scenario(durability=(), root=True, program=PATRONI, bare="Patroni creates the servers")
 def patroni_durability(stage, _note):
     """the move plans synchronous commits and names their cost, unless the operator has turned synchronous_mode off"""
@@ -297,11 +310,7 @@ def patroni_durability(stage, _note):
     file = leader.host.path("patroni.yml")
 
     def plan():
-        """Without raftmgrd's unit, the check ends with a refusal. The report is complete nevertheless."""
-        with as_service(leader) as variables:
-            said = leader.machine.rmctl("migrate", "--dry-run", "--json", file, or_status=1, variables=variables)
-        expect(said, '"raftmgr_conf"')
-        report, _ = json.JSONDecoder().raw_decode(said)
+        report = plan_move(leader)
         return report["raftmgr_conf"]["durability"], " ".join(report["effects"])
 
     durability, effects = plan()
@@ -310,3 +319,86 @@ def patroni_durability(stage, _note):
     leader.host.run(["patronictl", "-c", file, "edit-config", "--force", "-s", "synchronous_mode=false"])
     wait_for("the operator's choice to count", lambda: plan()[0] == "async", WAIT_S, 1)
     expect(plan()[1], "A failover can lose the last ones")
+
+
+class SiteNode(PatroniNode):
+    """It has a site of its own, and a restore_command that hangs while the host has the file "hang"."""
+
+    def patroni_settings(self):
+        settings = super().patroni_settings()
+        hang = self.host.path("hang")
+        settings["postgresql"].update(rewind=["progress"], recovery_conf={
+            "restore_command": f"while [ -e {hang} ]; do touch {hang}.log; sleep 0.2; done; false"})
+        return {**settings, "site": f"site{self.number}"}
+
+
+class SiteCluster(PatroniCluster):
+    """It has the keys that Patroni 5.0 has brought."""
+
+    node_type = SiteNode
+    mode = {"synchronous_mode": True, "synchronous_cross_site": "remote_only",
+            "primary_race_backoff": 0, "manage_synchronized_standby_slots": True}
+
+
+def ask_patroni(node):
+    """Returns what rmctl learns from Patroni."""
+    request = {"program": PATRONI, "file": node.host.path("patroni.yml"), "store": False, "roles": True}
+    script = read_file(CHECKOUT / "src/cli/patroni/ask.py")
+    return json.loads(node.host.run(["/usr/bin/python3", "-c", script, json.dumps(request)], timeout_s=WAIT_S).stdout)
+
+
+def record_move(leader):
+    """Gives the leader the record of a move that waits for the replicas."""
+    record = json.loads(read_file(CHECKOUT / "tests/golden/patroni/record-0.8.0.json"))
+    record.update(step="invite", name=leader.name, file=leader.host.path("patroni.yml"), data_directory=leader.data,
+                  config_directory=leader.data, hba_file=str(leader.hba_file()), bindir=leader.cluster.pg, environment=[])
+    for member in record["plan"]["members"]:
+        address = leader.cluster.node(member["name"]).host.address
+        member.update(host=address, api_url=f"http://{address}:8008/patroni")
+    os.makedirs(leader.inside("/etc/raftmgr.patroni"))
+    write_file(leader.inside("/etc/raftmgr.patroni/default.json"), json.dumps(record))
+
+
+def repeat_move(leader):
+    """Returns what the repeated command says. Without systemd, it cannot really start the server."""
+    with as_service(leader) as variables:
+        write_file(leader.host.path("service", "systemd-run"), "#!/bin/sh\nexit 1\n", 0o755)
+        return leader.machine.rmctl("migrate", "--timeout=1", leader.host.path("patroni.yml"), status=1, or_status=5,
+                                    variables=variables)
+
+
+@scenario(durability=(), root=True, long=True, program=PATRONI, bare="Patroni creates the servers")
+def patroni_five(stage, note):
+    """the move carries sites over, knows what Patroni writes, and starts no primary during a promotion that hangs"""
+    if not SOURCE:
+        note("left out: PATRONI_SOURCE must name the source of Patroni 5")
+        return
+    cluster = stage.new_cluster(kind=SiteCluster)
+    cluster.claim_tested = True
+    cluster.found()
+    first, second = cluster.data_nodes
+    report = plan_move(first)
+    config = report["raftmgr_conf"]
+    hold(f"commits keep crossing sites: {config}", (config["location"], config["synchronous_locations"]) == ("site1", "other"))
+    hold(f"each key is known: {report['settings']}", not any("does not know" in row["text"] for row in report["settings"]))
+    written = {line.split()[0] for line in read_file(f"{first.data}/postgresql.conf").splitlines() if " = " in line}
+    unknown = {name for name in written - set(ask_patroni(first)["next"]["parameters"]) if not name.startswith("synchron")}
+    hold(f"the way back knows each parameter that Patroni writes, also {unknown}", not unknown)
+
+    control = ["patronictl", "-c", second.host.path("patroni.yml")]
+    second.host.run([*control, "edit-config", "--force", "-s", "synchronous_mode=false"])
+    second.host.run([*control, "pause", "--wait"], timeout_s=WAIT_S)
+    record_move(first)
+    first.pg_ctl("stop", "-m", "immediate")
+    wait_for("Patroni to give the lock up", lambda: not ask_patroni(first)["kept_lead"], WAIT_S, 0.5)
+    expect(repeat_move(first), "starting PostgreSQL as a primary")
+
+    write_file(second.host.path("hang"), "")
+    wait_for("the replica to hang", lambda: os.path.exists(second.host.path("hang.log")), WAIT_S, 0.2)
+    second.host.start([*control, "failover", "--force", "--candidate", second.name], "failover.log")
+    wait_for("the promotion to begin", lambda: second.host.count_in("server promoting", "patroni.log"), WAIT_S, 0.2)
+    hold("the primary is not started", "starting PostgreSQL" not in repeat_move(first))
+    wait_for("Patroni to forget the promotion", lambda: not ask_patroni(first)["promoted"], WAIT_S, 0.5)
+    expect(repeat_move(first), "may be in the middle of a promotion")
+    os.unlink(second.host.path("hang"))
+    wait_for("the promotion to end", lambda: not second.in_recovery("postgres"), WAIT_S, 0.2)

@@ -89,15 +89,14 @@ def hosts_file_apart(stage: Any, _note: Callable[[str], None]) -> None:
     cluster = stage.new_cluster(data=2, witnesses=0, kind=HostsApart)
     first, second = cluster.data_nodes
     first.configure()
+    second.configure(join=[first])
+    cluster.initdb(first)
     cluster.begin(first)
-    first.rmctl("restart", "--force", timeout_s=4 * WAIT_S)
     use_hosts_file(first)
     wait_for("the certificate of pg_hosts.conf", lambda: served_name(first) == first.name, WAIT_S, 0.2)
-    second.configure(join=[first])
     os.rename(first.host.path("site.key"), first.host.path("site.away"))
     expect(cluster.clone(second, first, "--dry-run").stderr, "key in pg_hosts.conf", first.host.path("site.key"))
     os.rename(first.host.path("site.away"), first.host.path("site.key"))
-    cluster.share_secret()
     cluster.join(second)
     hold("the clone uses its own copy", second.value("SHOW hosts_file") == second.host.path("etc", "pg_hosts.conf"))
 
