@@ -209,6 +209,7 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
             marker_keeper_turn(daemon->manager, &daemon->settings);
             bridge_keeper_turn(&daemon->bridge_keeper, now_us);
             warm_keeper_turn(&daemon->warm_keeper, now_us);
+            backup_keeper_turn(&daemon->backup_keeper, now_us);
             post_promote_turn(daemon->post_promote, now_us);
             role_change_turn(daemon->role_change, now_us);
             const struct proxy_keeper *proxies = &daemon->proxy_keeper;
@@ -440,6 +441,11 @@ void daemon_connect(struct daemon *daemon)
     daemon->warm_keeper = (struct warm_keeper){
         .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank, .pool.loop = &daemon->loop
     };
+    daemon->backup_keeper = (struct backup_keeper){ .settings = &daemon->settings,
+                                                    .config_path = daemon->config_path,
+                                                    .manager = daemon->manager,
+                                                    .crank = &daemon->crank,
+                                                    .pool.loop = &daemon->loop };
     daemon->knocker =
         (struct knocker){ .pool.loop = &daemon->loop, .manager = daemon->manager, .crank = &daemon->crank };
     daemon->http_keeper =

@@ -21,6 +21,7 @@
 #include "daemon/hooks/preparation.h"
 #include "daemon/hooks/role_change.h"
 #include "daemon/keepers/address_keeper.h"
+#include "daemon/keepers/backup_keeper.h"
 #include "daemon/keepers/bridge_keeper.h"
 #include "daemon/keepers/certificate_keeper.h"
 #include "daemon/keepers/data_keeper.h"
@@ -121,6 +122,8 @@ struct daemon {
     struct bridge_keeper bridge_keeper;
     struct proxy_keeper proxy_keeper;
     struct warm_keeper warm_keeper;
+    struct backup_keeper backup_keeper;
+    struct drilled_backup drilled;
     struct job_runner job_runner;
     struct work_keeper work_keeper;    /* not open on a witness */
     struct relays relays;              /* not open on a witness */

@@ -118,6 +118,7 @@ void daemon_close(struct daemon *daemon)
     job_runner_close(&daemon->job_runner);
     work_keeper_close(&daemon->work_keeper);
     warm_keeper_close(&daemon->warm_keeper);
+    backup_keeper_close(&daemon->backup_keeper);
     relays_close(&daemon->relays);
     post_promote_close(daemon->post_promote);
     daemon->post_promote = NULL;

@@ -31,6 +31,8 @@ void daemon_facts(const struct daemon *daemon, int64_t now_us, struct status_fac
         .join_unreached = daemon->join.unreached,
         .http_ends = &daemon->http_keeper.ends,
         .member_ends = &daemon->certificate_keeper.ends,
+        .backups = &daemon->backup_keeper.watch,
+        .drilled = daemon->drilled,
         .proxies = daemon->proxy_keeper.count > 0 ? daemon->proxy_keeper.guests : NULL,
         .guard_attached = guard_alive(&daemon->guard_keeper.guard),
         .begun_us = daemon->begun_us,

@@ -168,6 +168,7 @@ static void main_reload_settings(struct daemon *daemon)
         pg_set_module(daemon->pg, &daemon->settings);
     daemon->certificate_keeper.loaded_at_us = 0;
     daemon->http_keeper.reload = true;
+    daemon->backup_keeper.hurried = true;
     post_promote_repeat(daemon->post_promote);
     role_change_repeat(daemon->role_change);
     daemon_wake(daemon);

@@ -19,6 +19,7 @@
 #include "daemon/membership/distrust.h"
 #include "member/following.h"
 #include "pg/wal_ports.h"
+#include "view/change.h"
 
 #include <stdlib.h>
 
@@ -372,6 +373,7 @@ static int live_apply_command(void *ctx, const uint8_t *bytes, size_t length, st
     struct daemon *daemon = ctx;
     uint64_t raft_id_last = manager_snapshot(daemon->manager).cluster->raft_id_last;
 
+    change_note_drilled(&daemon->drilled, manager_snapshot(daemon->manager).cluster);
     int failed = manager_apply(daemon->manager, bytes, length, clock_boot_us(), err);
     if (!failed)
         admission_applied(&daemon->admission, bytes, length,

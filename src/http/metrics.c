@@ -6,6 +6,7 @@
 #include "base/host_cluster.h"
 #include "core/problems/client_errors.h"
 #include "http/checks.h"
+#include "view/backups.h"
 #include "view/change.h"
 #include "view/last_failover.h"
 #include "view/patroni_json.h"
@@ -212,6 +213,36 @@ static void metrics_put_drills(const struct metrics *metrics, const struct drill
                 "Time at which the backup ended that this drill has used, in seconds since 1970. Absent if not known.");
 }
 
+static int64_t metrics_seconds(int64_t wall_us)
+{
+    return wall_us != 0 ? wall_us / 1000000 : NOT_KNOWN;
+}
+
+static void metrics_put_backups(const struct metrics *metrics, const struct status_facts *facts)
+{
+    static const char last[] = "raftmgr_backup_last_timestamp_seconds";
+    const struct backup_answer *answer = backups_answer(facts);
+
+    if (!facts->backups || !facts->backups->tool[0])
+        return;
+    metrics_put(metrics, "raftmgr_backup_known", answer && !backup_answer_find_unread(answer),
+                "Value is 1 if pgBackRest or Barman has listed all its repositories at the last question.");
+    metrics_put(metrics, "raftmgr_backup_answer_timestamp_seconds", metrics_seconds(facts->backups->answered_us),
+                "Time at which it last answered this node, in seconds since 1970.");
+    if (!answer)
+        return;
+    metrics_describe(metrics, last,
+                     "End of the last backup of the present data, in seconds since 1970. 0 if there is none.");
+    for (uint32_t i = 0; i < answer->repository_count; i++)
+        if (!answer->repositories[i].error[0])
+            (void)fprintf(metrics->out, "%s{%s,repository=\"%" PRIu32 "\"} %" PRId64 "\n", last, metrics->labels,
+                          answer->repositories[i].number, answer->repositories[i].last_us / 1000000);
+    metrics_put(metrics, "raftmgr_restorable_from_timestamp_seconds", metrics_seconds(answer->from_us),
+                "Earliest time from which on the archive has all WAL, in seconds since 1970.");
+    metrics_put(metrics, "raftmgr_restorable_to_timestamp_seconds", metrics_seconds(answer->to_us),
+                "Time of the last commit that a restore from the archive reaches, in seconds since 1970.");
+}
+
 static void metrics_put_slots(const struct metrics *metrics, const struct slot_outlook *outlook)
 {
     static const char name[] = "raftmgr_logical_slot_ready";
@@ -248,7 +279,8 @@ static void metrics_put_cluster(const struct metrics *metrics, const struct over
     metrics_put_last_failover(metrics, overview->cluster);
     metrics_put(metrics, "raftmgr_wal_archiving", overview_archives(overview),
                 "Value is 1 if the primary has archive_mode on.");
-    metrics_put_drills(metrics, &overview->cluster->drills, change_drilled_backup_us(overview->cluster));
+    metrics_put_drills(metrics, &overview->cluster->drills, change_drilled_backup_us(overview->facts));
+    metrics_put_backups(metrics, overview->facts);
     metrics_put_slots(metrics, &overview->logical_slots);
 }
 

@@ -10,6 +10,7 @@
 #include "core/words/source_words.h"
 #include "core/words/units.h"
 #include "core/words/update_words.h"
+#include "view/backups.h"
 #include "view/change.h"
 #include "view/source_view.h"
 #include "view/waits_json.h"
@@ -209,6 +210,17 @@ static void page_put_waits(FILE *out, const struct overview *overview)
         (void)page_put_field(out, " on ", wait, "run_on", "");
         (void)fputs("</p></section>\n", out);
     }
+}
+
+static void page_put_backups(FILE *out, const struct overview *overview)
+{
+    char text[BACKUPS_TEXT_SIZE];
+
+    if (!backups_text(overview, text)[0])
+        return;
+    (void)fputs("<section><h2>Backups</h2>\n<p>Last backup: ", out);
+    page_put(out, text);
+    (void)fputs(".</p></section>\n", out);
 }
 
 static void page_put_notes(FILE *out, const struct overview *overview)
@@ -419,6 +431,7 @@ static void page_put_state(FILE *out, const struct status_facts *facts, const st
     page_put_waits(out, &overview);
     page_put_problems(out, &overview);
     page_put_members(out, &overview);
+    page_put_backups(out, &overview);
     page_put_notes(out, &overview);
     page_put_plot(out, &overview, lag);
     page_put_events(out, &overview);

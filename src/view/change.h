@@ -20,11 +20,13 @@ void overview_add_change(struct overview *overview);
 /* The key `change` of the status; NULL: there was none. */
 json_t *change_json(const struct overview *overview);
 /* The key `drill`, likewise. */
-json_t *change_json_drill(const struct cluster *cluster, int64_t wall_us);
+json_t *change_json_drill(const struct status_facts *facts);
+/* When the backup ended that the last successful restore test has used; 0: not known. */
+int64_t change_drilled_backup_us(const struct status_facts *facts);
 /*
- * When the backup ended that the last restore test has used, or 0. Only the notes of the newest change have that, so it
- * is not known after a test has failed, or while another test, a restore or an upgrade is the newest change.
+ * The state has that time only in the notes of the newest change. So the daemon calls this before it applies a command,
+ * also while it replays its log after a start.
  */
-int64_t change_drilled_backup_us(const struct cluster *cluster);
+void change_note_drilled(struct drilled_backup *drilled, const struct cluster *cluster);
 
 #endif

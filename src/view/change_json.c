@@ -114,21 +114,31 @@ json_t *change_json(const struct overview *overview)
     return part;
 }
 
-int64_t change_drilled_backup_us(const struct cluster *cluster)
+void change_note_drilled(struct drilled_backup *drilled, const struct cluster *cluster)
 {
     const char *words = fixed_words_backup_end(cluster->change.notes);
     int64_t wall_us;
 
     if (!words || cluster->change.phase != PHASE_REHEARSED)
-        return 0;
+        return;
     const struct label moment = label_of("%.*s", (int)strcspn(words, "."), words);
-    return moment_read(moment.text, 0, &wall_us, NULL) == 0 ? wall_us : 0;
+    if (moment_read(moment.text, 0, &wall_us, NULL) == 0)
+        *drilled = (struct drilled_backup){ cluster->drills.proved_us, wall_us };
 }
 
-json_t *change_json_drill(const struct cluster *cluster, int64_t wall_us)
+int64_t change_drilled_backup_us(const struct status_facts *facts)
 {
-    const struct drills *drills = &cluster->drills;
-    const int64_t backup_us = change_drilled_backup_us(cluster);
+    const struct cluster *cluster = status_cluster(facts);
+    struct drilled_backup drilled = facts->drilled;
+
+    change_note_drilled(&drilled, cluster);
+    return drilled.proved_us == cluster->drills.proved_us ? drilled.ended_us : 0;
+}
+
+json_t *change_json_drill(const struct status_facts *facts)
+{
+    const struct drills *drills = &status_cluster(facts)->drills;
+    const int64_t wall_us = facts->wall_us, backup_us = change_drilled_backup_us(facts);
     const int64_t age_ms = wall_us > backup_us ? (wall_us - backup_us) / 1000 : 0; /* these are two hosts' clocks */
 
     if (drills->ended_us == 0)

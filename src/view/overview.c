@@ -494,7 +494,8 @@ static void overview_add_notes(struct overview *overview)
                       row->member->name);
         for (uint32_t at = 0; at < count; at++)
             if (row->last->problems.list[at].kind == PROBLEM_KIND_NOTE &&
-                row->last->problems.list[at].name != PROBLEM_RUNNING_WORK)
+                row->last->problems.list[at].name != PROBLEM_RUNNING_WORK &&
+                !overview_is_repeated(overview->facts, row->member, &row->last->problems.list[at]))
                 notes_add_problem(&overview->notes, label_of("%s: ", row->member->name).text,
                                   &row->last->problems.list[at], row->member->name);
     }

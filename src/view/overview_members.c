@@ -314,6 +314,7 @@ static void member_problems(const struct status_facts *facts, const struct membe
             members_add_restart(facts, member, list, report->problems.list[i].name,
                                 notes_name_node(report->problems.list[i].text, member->name, named));
         else if (report->problems.list[i].kind != PROBLEM_KIND_NOTE &&
+                 !overview_is_repeated(facts, member, &report->problems.list[i]) &&
                  !(password && members_follows_from_password(&report->problems.list[i])))
             members_add_reported(facts, member, list, &report->problems.list[i],
                                  report->applied < cluster->policy_version);

@@ -29,6 +29,9 @@ bool overview_add_lossy_stream(const struct status_facts *facts, const struct me
                                struct notes *list);
 /* overview_offers.c. It comes after everything that adds a problem or a note. */
 void overview_check_offers(struct overview *overview);
+/* overview_backups.c: a member with a lower id reports this problem of the backups too. */
+bool overview_is_repeated(const struct status_facts *facts, const struct member *member, const struct problem *problem);
+
 /* overview_databases.c */
 void overview_offer_databases(struct overview *overview, const struct sight *sight);
 

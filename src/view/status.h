@@ -9,6 +9,7 @@
 
 #include "base/text.h"
 #include "core/operate/verdict.h"
+#include "core/problems/backup_watch.h"
 #include "member/sight.h"
 
 /* What this node is to the cluster. */
@@ -22,6 +23,11 @@ enum standing {
 };
 
 struct proxy_guest;
+
+/* When the backup ended that the restore test with this `proved_us` has used. See change_note_drilled(). */
+struct drilled_backup {
+    int64_t proved_us, ended_us;
+};
 
 struct status_facts {
     const struct settings *settings;
@@ -42,7 +48,9 @@ struct status_facts {
         int32_t node_id;
         const char *address, *failure;
     } failed_calls[MEMBERS_MAX];
-    const struct proxy_guest *proxies; /* PROXIES_MAX rows (proxy_view.h); may be NULL */
+    const struct proxy_guest *proxies;  /* PROXIES_MAX rows (proxy_view.h); may be NULL */
+    const struct backup_watch *backups; /* may be NULL */
+    struct drilled_backup drilled;
     bool guard_attached, guard_armed;
     int32_t guard_pid;
     int64_t begun_us;        /* when this daemon has started */

@@ -6,6 +6,7 @@
 #include "core/log/compatibility.h"
 #include "core/messages/control_protocol.h"
 #include "core/operate/pending.h"
+#include "view/backups.h"
 #include "view/candidates_json.h"
 #include "view/change.h"
 #include "view/client_errors_json.h"
@@ -574,7 +575,8 @@ json_t *status_json(const struct status_facts *facts)
     json_put_flag(status, "archiving", founded && overview_archives(&overview));
     if (overview.cluster->removed_count > 0)
         json_put(status, "removed_node_ids", json_removed(overview.cluster));
-    json_put(status, "drill", founded ? change_json_drill(overview.cluster, facts->wall_us) : NULL);
+    json_put(status, "drill", founded ? change_json_drill(facts) : NULL);
+    json_put(status, "backups", backups_json(&overview));
     json_put(status, "proxies", proxy_json(facts));
     json_put(status, "copies", copies_json(&overview));
     json_put(status, "candidates", candidates_json(&overview));

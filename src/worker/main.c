@@ -36,6 +36,7 @@ static const task_fn tasks[][2] = {
     [WORK_FINISH] = { generation_finish, generation_finish },
     [WORK_SEND] = { send_answer, send_answer },
     [WORK_LOOK] = { candidate_look, candidate_look },
+    [WORK_BACKUPS] = { restore_watch, restore_watch },
 };
 
 /* raftmgrd has died. The programs of this task may have started others. */
@@ -87,11 +88,12 @@ static int main_read_settings(struct work *work, struct err *err)
 
 static int main_run_task(struct work *work, struct err *err)
 {
+    const bool runs_beside = work->order.task == WORK_SEND || work->order.task == WORK_BACKUPS;
     int failed = main_read_settings(work, err);
 
-    if (!failed && work->order.task != WORK_SEND && !file_exists(work->home.text))
+    if (!failed && !runs_beside && !file_exists(work->home.text))
         failed = file_make_directory(work->home.text, 0700, err);
-    if (!failed && work->order.task != WORK_SEND)
+    if (!failed && !runs_beside)
         failed = main_take_lock(work, err);
     /* That worker may have changed the paths. */
     if (!failed)

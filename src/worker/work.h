@@ -53,6 +53,7 @@ int restore_make(struct work *work, struct err *err);
 int restore_build(struct work *work, struct err *err);
 int restore_settle(struct work *work, struct err *err);
 int restore_chores(struct work *work, struct err *err);
+int restore_watch(struct work *work, struct err *err);
 /* The restored candidate's restore_command: "fetch ... --wal NAME PATH". Returns the exit status. */
 int restore_wal(struct work *work, const char *name, const char *path);
 int generation_discard(struct work *work, struct err *err);

@@ -83,9 +83,11 @@ static const struct server_details *details_with_a_slot(void *ctx, bool with_siz
 static void facts_with_a_proxy(void *ctx, int64_t now_us, struct status_facts *ret_facts)
 {
     static const struct proxy_guest proxies[PROXIES_MAX] = { { .report = { .instance = 1, .name = "app1" } } };
+    static const struct backup_watch backups = { .asked = true, .tool = "Barman", .error = "down" };
 
     served_facts(ctx, now_us, ret_facts);
     ret_facts->proxies = proxies;
+    ret_facts->backups = &backups;
 }
 
 static void the_daemon_writes_each_key(void)

@@ -78,6 +78,36 @@ tests:
           - exp_labels: { scope: old, severity: warning }
             exp_annotations: *overdue
 
+  # "late" has missed its backups for a week, "monthly" is sound, "hole" lacks WAL, "empty" has no backup, and "down" no answer.
+  - interval: 5m
+    input_series:
+      - { series: 'raftmgr_backup_last_timestamp_seconds{scope="late",name="db1",repository="1"}', values: "-579600x90" }
+      - { series: 'raftmgr_problem{scope="late",name="db1",problem="backup_overdue"}', values: "1x90" }
+      - { series: 'raftmgr_backup_last_timestamp_seconds{scope="monthly",name="db1",repository="1"}', values: "-2500000x90" }
+      - { series: 'raftmgr_restorable_to_timestamp_seconds{scope="monthly",name="db1"}', values: "60x90" }
+      - { series: 'raftmgr_backup_known{scope="monthly",name="db1"}', values: "1x90" }
+      - { series: 'raftmgr_backup_known{scope="monthly",name="db2"}', values: "0x90" }
+      - { series: 'raftmgr_restorable_to_timestamp_seconds{scope="hole",name="db1"}', values: "60x90" }
+      - { series: 'raftmgr_problem{scope="hole",name="db1",problem="backup_wal_missing"}', values: "1x90" }
+      - { series: 'raftmgr_backup_last_timestamp_seconds{scope="empty",name="db1",repository="2"}', values: "0x90" }
+      - { series: 'raftmgr_backup_known{scope="down",name="db1"}', values: "0x90" }
+    promql_expr_test:
+      - eval_time: 7h
+        expr: count by (alertname, scope) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - { labels: '{alertname="BackupOverdue",scope="late"}', value: 1 }
+          - { labels: '{alertname="BackupWalMissing",scope="hole"}', value: 1 }
+          - { labels: '{alertname="BackupMissing",scope="empty"}', value: 1 }
+          - { labels: '{alertname="BackupsUnknown",scope="down"}', value: 1 }
+    alert_rule_test:
+      - eval_time: 7h
+        alertname: BackupOverdue
+        exp_alerts:
+          - exp_labels: { scope: late, severity: warning }
+            exp_annotations:
+              summary: "A backup is overdue. The newest one is 7d 0h 0m 0s old"
+              description: "Check the backup jobs. `rmctl status` names the repository."
+
   # The standby cluster "c" is healthy for 70 minutes, lags for 10, and then loses its link. "a" follows an archive.
   - interval: 1m
     input_series:

@@ -117,6 +117,46 @@ groups:
           summary: "Failover has been paused for an hour"
           description: "`rmctl unpause` ends the pause."
 
+      # raftmgr derives the limit from the earlier backups, unless backup_max_age is set.
+      - alert: BackupOverdue
+        expr: >-
+          (time() - max by (scope) (raftmgr_backup_last_timestamp_seconds != 0))
+          and on (scope) raftmgr_problem{problem=~"backup_overdue|backup_old"}
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "A backup is overdue. The newest one is {{ $value | humanizeDuration }} old"
+          description: "Check the backup jobs. `rmctl status` names the repository."
+
+      - alert: BackupMissing
+        expr: max by (scope, repository) (raftmgr_backup_last_timestamp_seconds) == 0
+        for: 6h
+        labels:
+          severity: warning
+        annotations:
+          summary: "Repository {{ $labels.repository }} has no backup of the present data"
+
+      - alert: BackupWalMissing
+        expr: >-
+          max by (scope) (raftmgr_restorable_to_timestamp_seconds)
+          and on (scope) raftmgr_problem{problem=~"backup_wal_missing|archive_gap"}
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The cluster can be restored only up to {{ $value | humanizeTimestamp }}"
+          description: "Take a new backup. `rmctl status` names the missing WAL."
+
+      - alert: BackupsUnknown
+        expr: max by (scope) (raftmgr_backup_known) == 0
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "No node can read all backup repositories"
+          description: "`rmctl status` on a data node says why."
+
       - alert: RestoreDrillFailed
         expr: max by (scope) (raftmgr_restore_drill_failed) > 0 unless min by (scope) (raftmgr_standby_cluster) > 0
         labels:

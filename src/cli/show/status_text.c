@@ -562,6 +562,8 @@ void status_text(const struct status *status, bool verbose, const struct page *t
         print_proxies(status, page);
         print_silence(&status->silence, page);
         print_module(status, page);
+        if (status->backups.given)
+            page_put(page, PAGE_PLAIN, "Last backup: ", "%s", status->backups.text);
         print_drill(status, page);
         print_upgrade(status, page);
         if (status->keys.has_weakness)

@@ -64,9 +64,10 @@ static const struct field result_fields[] = {
 };
 
 static const char *const task_names[] = {
-    [WORK_NONE] = "none",     [WORK_CHECK] = "check",     [WORK_FETCH] = "fetch",   [WORK_MAKE] = "make",
-    [WORK_BUILD] = "build",   [WORK_DISCARD] = "discard", [WORK_SWITCH] = "switch", [WORK_SETTLE] = "settle",
-    [WORK_CHORES] = "chores", [WORK_FINISH] = "finish",   [WORK_SEND] = "send",     [WORK_LOOK] = "look",
+    [WORK_NONE] = "none",       [WORK_CHECK] = "check",     [WORK_FETCH] = "fetch",   [WORK_MAKE] = "make",
+    [WORK_BUILD] = "build",     [WORK_DISCARD] = "discard", [WORK_SWITCH] = "switch", [WORK_SETTLE] = "settle",
+    [WORK_CHORES] = "chores",   [WORK_FINISH] = "finish",   [WORK_SEND] = "send",     [WORK_LOOK] = "look",
+    [WORK_BACKUPS] = "backups",
 };
 
 const char *work_name(enum work_task task)

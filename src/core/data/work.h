@@ -58,6 +58,8 @@ enum work_task {
     WORK_SEND = 10,
     /* Nor is this: becomes psql on the candidate, for rmctl. RAFTMGR_QUERY and RAFTMGR_DATABASE are its arguments. */
     WORK_LOOK = 11,
+    /* Nor is this: asks the backup tool, beside any other task. It reads `branches`, and writes backup_answer.h. */
+    WORK_BACKUPS = 12,
 };
 
 struct work_order {

@@ -4,11 +4,13 @@
 
 #include "base/file.h"
 #include "base/json_text.h"
+#include "base/text.h"
 #include "core/words/units.h"
 #include "pg/clone/clone.h"
 #include "worker/restore/parts.h"
 
 #define ANSWER_BYTES_MAX (16U << 20)
+#define PEEK_BYTES_MAX (32U << 20)
 
 static void barman_release(json_t **json)
 {
@@ -52,12 +54,15 @@ static int barman_list(struct restore *restore, struct err *err)
     for (size_t i = 0; i < json_array_size(items); i++) {
         const json_t *item = json_array_get(items, i);
         struct backup backup = { .ended_us = strtoll(barman_text(item, "end_time_timestamp"), NULL, 10) * SECOND_US,
-                                 .bytes = (uint64_t)json_integer_value(json_object_get(item, "size_bytes")) };
+                                 .bytes = (uint64_t)json_integer_value(json_object_get(item, "size_bytes")),
+                                 .repository = 1 };
         (void)text_copy(backup.name, sizeof backup.name, barman_text(item, "backup_id"));
         if (backup.ended_us != 0 &&
             (!wanted[0] || strcmp(wanted, backup.name) == 0 || strcmp(wanted, barman_text(item, "backup_name")) == 0))
             source_add(restore, &backup);
     }
+    restore->repository_count = items != NULL;
+    restore->repositories[0] = (struct repository){ .number = 1 };
     return items ? 0 : -(int)err->code;
 }
 
@@ -69,6 +74,7 @@ static int barman_describe(struct restore *restore, struct backup *backup, struc
     backup->major = (unsigned)(json_integer_value(json_object_get(shown, "postgresql_version")) / 10000);
     backup->begin = (struct wal_point){ { (uint32_t)json_integer_value(json_object_get(base, "timeline")) },
                                         lsn_behind(barman_text(base, "begin_lsn"), "") };
+    backup->end = lsn_behind(barman_text(base, "end_lsn"), "");
     return shown ? 0 : -(int)err->code;
 }
 
@@ -134,4 +140,89 @@ static void barman_name_archive(struct restore *restore)
         source_join_words(&words, ">\"%p\"", restore->copy.archive.restore_command, ARCHIVE_TEXT_SIZE);
 }
 
-const struct source source_barman = { "Barman", barman_list, barman_describe, barman_unpack, barman_name_archive };
+/* --peek looks for the files. It does not know their size, so it may jump over a hole that looks like a group's end. */
+static int barman_count_wal(const struct restore *restore, struct wal_point from, uint64_t most, uint64_t *ret_count,
+                            struct err *err)
+{
+    const struct clone_config *how = &restore->work->config.clone;
+    const uint64_t bytes = restore->copy.segment_bytes;
+    const struct label peek = label_of("--peek=%" PRIu64, most);
+    const struct wal_name first = wal_file_name(from.timeline, from.lsn, bytes);
+    struct words words = { .count = 0 };
+    AUTO(buf) output = { .max = PEEK_BYTES_MAX };
+
+    int failed = clone_command_for_barman(
+        &words, how, (const char *[]){ "get-wal", peek.text, how->barman_server, first.text, NULL }, err);
+    if (!failed)
+        failed = source_run(restore, words.items, &output, err);
+    *ret_count = 0;
+    for (char *rest = output.length > 0 ? (char *)output.bytes : NULL, *line;
+         !failed && (line = strsep(&rest, "\n"));) {
+        if (strcmp(line, wal_file_name(from.timeline, from.lsn, bytes).text) != 0)
+            continue;
+        from.lsn.at += bytes;
+        ++*ret_count;
+    }
+    return failed;
+}
+
+/* Returns the value if `at` begins with this option, and moves `at` to its last word. */
+static const char *barman_take_option(const char *const **at, const char *letter, const char *name)
+{
+    const char *word = **at;
+
+    if (strcmp(word, name) == 0 || (letter && strcmp(word, letter) == 0))
+        return (*at)[1] ? *++*at : NULL;
+    if (strncmp(word, name, strlen(name)) == 0 && word[strlen(name)] == '=')
+        return word + strlen(name) + 1;
+    return letter && strncmp(word, letter, strlen(letter)) == 0 ? word + strlen(letter) : NULL;
+}
+
+/* Both programs run barman by ssh, and end with the host, the server and their files. A shell's variable is not known.
+ */
+static bool barman_learn_from(struct clone_config *how, const char *command)
+{
+    struct words words = { .count = 0 };
+    const char *user = "barman", *config = "", *port = NULL, *value;
+
+    if (strpbrk(command, "$`") || words_split(&words, command, NULL) < 0)
+        return false;
+    const char *const *at = words.items;
+    while (*at && strcmp(path_name(*at), "barman-wal-restore") != 0 &&
+           strcmp(path_name(*at), "barman-wal-archive") != 0)
+        at++;
+    const char *host = NULL, *server = NULL;
+    bool is_complete = false;
+    for (at += *at != NULL; *at && !strpbrk(*at, "&|<>"); at++) {
+        if ((value = barman_take_option(&at, "-U", "--user")) != NULL) {
+            user = value;
+        } else if ((value = barman_take_option(&at, "-c", "--config")) != NULL) {
+            config = value;
+        } else if ((value = barman_take_option(&at, NULL, "--port")) != NULL) {
+            port = value;
+        } else if (strchr(*at, '%')) {
+            is_complete = true;
+        } else if (**at != '-' && !is_complete) {
+            host = server;
+            server = *at;
+        }
+    }
+    if (!is_complete || !host || (port && port[strspn(port, "0123456789")]))
+        return false;
+    (void)text_print(how->barman_host, sizeof how->barman_host, "%s@%s", user, host);
+    if (port)
+        text_add(how->ssh_options, sizeof how->ssh_options, " ", "-p %s", port);
+    return text_copy(how->barman_server, sizeof how->barman_server, server) &&
+           text_copy(how->barman_config, sizeof how->barman_config, config);
+}
+
+bool barman_learn_host(struct restore *restore)
+{
+    struct clone_config *how = &restore->work->config.clone;
+
+    return barman_learn_from(how, restore->copy.archive.restore_command) ||
+           barman_learn_from(how, restore->copy.archive.archive_command);
+}
+
+const struct source source_barman = { "Barman",      barman_list,         barman_describe,
+                                      barman_unpack, barman_name_archive, barman_count_wal };

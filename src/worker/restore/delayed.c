@@ -130,7 +130,7 @@ static int delayed_unpack(struct restore *restore, struct err *err)
     return failed ? failed : source_run(restore, words.items, NULL, err);
 }
 
-const struct source source_delayed = { "the delayed standby", delayed_list, NULL, delayed_unpack, NULL };
+const struct source source_delayed = { "the delayed standby", delayed_list, NULL, delayed_unpack, NULL, NULL };
 
 /* A server that does not run has lost its pause. */
 int restore_undo(struct work *work, struct err *err)

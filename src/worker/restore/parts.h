@@ -14,6 +14,7 @@
 #include "pg/files/data_directory.h"
 #include "pg/files/wal.h"
 #include "worker/candidate.h"
+#include "worker/restore/tools.h"
 
 #define TIMELINES_MAX 10000
 #define PREPARED_BYTES 272 /* of the state of a prepared transaction: its header and its name */
@@ -29,6 +30,7 @@ struct backup {
     int64_t ended_us; /* no earlier time can be restored from it */
     int64_t begun_us; /* its WAL has each commit after this time */
     uint64_t bytes;
+    uint32_t repository;
     bool has_bad_pages; /* its tool has met wrong checksums */
     bool unusable;      /* this task has tried it */
 };
@@ -68,6 +70,8 @@ struct restore {
     const struct source *source;
     char program[ARCHIVE_TEXT_SIZE]; /* of the source, for a shell: with the options that all its commands get */
     char newest_wal[WAL_NAME_SIZE];  /* that the source has, if it says so */
+    size_t repository_count;         /* of a tool that has answered; it may exceed the list */
+    struct repository repositories[REPOSITORIES_MAX];
     size_t backup_count;
     struct backup *backups;        /* kept until the process ends */
     struct lsn present;            /* the primary has committed something behind this position; 0: it has not */
@@ -87,6 +91,8 @@ struct source {
     int (*unpack)(struct restore *restore, struct err *err);
     /* Sets copy.archive.restore_command, if the source knows a way to its WAL. May be NULL. */
     void (*name_archive)(struct restore *restore);
+    /* Counts the archive's segments from this one on, on its timeline and without a hole, up to `most`. May be NULL. */
+    int (*count_wal)(const struct restore *restore, struct wal_point at, uint64_t most, uint64_t *ret, struct err *err);
 };
 
 extern const struct source source_delayed, source_command, source_plain, source_pgbackrest, source_barman;

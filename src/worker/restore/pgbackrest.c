@@ -166,28 +166,20 @@ static bool pgbackrest_take_command(char *ret_program, const char *command)
     return true;
 }
 
-static int pgbackrest_begin(const struct restore *restore, struct words *ret, const char *const *more, struct err *err)
-{
-    char script[ARCHIVE_TEXT_SIZE + sizeof " \"$@\""];
-
-    (void)text_print(script, sizeof script, "%s \"$@\"", restore->program);
-    int failed = source_add_words(ret, (const char *[]){ "sh", "-c", script, "pgbackrest", NULL }, err);
-
-    return failed ? failed : source_add_words(ret, more, err);
-}
-
 static json_t *pgbackrest_ask(const struct restore *restore, const char *option, struct err *err)
 {
-    struct words words = { .count = 0 };
+    const char *const words[] = { "info", "--output=json", "--log-level-console=off", "--log-level-stderr=warn", option,
+                                  NULL };
     AUTO(buf) output = { .max = INFO_BYTES_MAX };
 
-    if (pgbackrest_begin(restore, &words,
-                         (const char *[]){ "info", "--output=json", "--log-level-console=off",
-                                           "--log-level-stderr=warn", option, NULL },
-                         err) < 0 ||
-        source_run_command(restore, words.items, &output, err) < 0)
+    if (pgbackrest_run(restore, words, &output, err) < 0)
         return NULL;
     json_t *info = json_loads((const char *)output.bytes, 0, NULL);
+    /* Without its passphrase, the error of one repository quotes encrypted bytes. The others are still of use. */
+    for (size_t i = 0; i < output.length && !info; i++)
+        if (output.bytes[i] > '~' || (output.bytes[i] != '\0' && output.bytes[i] < ' '))
+            output.bytes[i] = ' ';
+    info = info ? info : json_loads((const char *)output.bytes, 0, NULL);
     if (!info)
         (void)err_set(err, ERR_COMMAND, "the answer of \"pgbackrest info\" cannot be read");
     return info;
@@ -207,6 +199,7 @@ static void pgbackrest_add(struct restore *restore, const json_t *stanza, const 
         .end = lsn_behind(json_text(pgbackrest_get(item, "lsn", "stop")), ""),
         .ended_us = json_integer_value(pgbackrest_get(item, "timestamp", "stop")) * SECOND_US,
         .bytes = (uint64_t)json_integer_value(pgbackrest_get(item, "info", "size")),
+        .repository = (uint32_t)json_integer_value(pgbackrest_get(item, "database", "repo-key")),
         .has_bad_pages = json_is_true(json_object_get(item, "error")),
     };
     const json_t *systems = json_object_get(stanza, "db");
@@ -239,13 +232,18 @@ static const json_t *pgbackrest_find_stanza(const struct work_order *order, cons
     return json_array_size(info) == 1 ? json_array_get(info, 0) : NULL;
 }
 
+bool pgbackrest_is_named(struct restore *restore)
+{
+    return pgbackrest_take_command(restore->program, restore->copy.archive.restore_command) ||
+           pgbackrest_take_command(restore->program, restore->work->config.clone.command) ||
+           pgbackrest_take_command(restore->program, restore->copy.archive.archive_command);
+}
+
 /* A node whose configuration was lost with its data has no such command. pgBackRest's own configuration may do. */
 static int pgbackrest_list(struct restore *restore, struct err *err)
 {
     char *program = restore->program;
-    bool named = pgbackrest_take_command(program, restore->copy.archive.restore_command) ||
-                 pgbackrest_take_command(program, restore->work->config.clone.command) ||
-                 pgbackrest_take_command(program, restore->copy.archive.archive_command);
+    bool named = pgbackrest_is_named(restore);
 
     if (!named)
         (void)text_copy(program, ARCHIVE_TEXT_SIZE, "pgbackrest");
@@ -259,6 +257,7 @@ static int pgbackrest_list(struct restore *restore, struct err *err)
         (void)err_set(err, ERR_REFUSED, "pgBackRest has no stanza of this cluster: name one in restore_command");
         return source_lacks_backups(restore, err);
     }
+    pgbackrest_take_repositories(restore, stanza);
     const json_t *items = json_object_get(stanza, "backup");
     for (size_t i = 0; i < json_array_size(items); i++)
         pgbackrest_add(restore, stanza, json_array_get(items, i));
@@ -369,5 +368,5 @@ void pgbackrest_adapt_archive(struct archive_reader *archive)
         (void)text_copy(archive->restore_command, sizeof archive->restore_command, text);
 }
 
-const struct source source_pgbackrest = { "pgBackRest", pgbackrest_list, NULL, pgbackrest_unpack,
-                                          pgbackrest_name_archive };
+const struct source source_pgbackrest = { "pgBackRest",      pgbackrest_list,         NULL,
+                                          pgbackrest_unpack, pgbackrest_name_archive, pgbackrest_count_wal };

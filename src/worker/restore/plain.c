@@ -266,7 +266,7 @@ static int plain_unpack(struct restore *restore, struct err *err)
                                                          : source_copy(restore, path, restore->places.data.text, err);
 }
 
-const struct source source_plain = { "the folder", plain_list, plain_measure, plain_unpack, NULL };
+const struct source source_plain = { "the folder", plain_list, plain_measure, plain_unpack, NULL, NULL };
 
 /* -- restore_backup_command -- */
 
@@ -331,4 +331,4 @@ static int command_unpack(struct restore *restore, struct err *err)
     return failed ? failed : plain_extract_all(restore, tars_aside.text, err);
 }
 
-const struct source source_command = { "restore_backup_command", command_list, NULL, command_unpack, NULL };
+const struct source source_command = { "restore_backup_command", command_list, NULL, command_unpack, NULL, NULL };

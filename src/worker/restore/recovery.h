@@ -29,6 +29,8 @@ int branches_refuse(const struct restore *restore, struct wal_point other, struc
 
 /* Keeps the segment in this file from leading the candidate into a tablespace of the running server, or too far. */
 int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err);
+/* Returns when the last transaction ended in this file of a segment; 0: it has none. */
+int64_t screen_find_last_commit(const char *name, const char *path);
 /* Where screen_segment() has ended the WAL for a target's time; 0: nowhere. */
 struct lsn screen_read_end(const struct restore *restore);
 /* Before each start of the candidate. */

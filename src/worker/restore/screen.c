@@ -301,6 +301,32 @@ static bool screen_looks_ahead(struct restore *restore, const struct segment *fr
 }
 
 /* The server waits at that end as at the end of the archive. The file "end" tells replay.c that this is the target. */
+int64_t screen_find_last_commit(const char *name, const char *path)
+{
+    AUTO(segment) segment = { 0 };
+    int64_t last_us = 0;
+
+    if (screen_open(&segment, name, path, false, NULL) < 0 || !segment.bytes || !page_is_known(segment.bytes))
+        return 0;
+    for (size_t at = screen_skip(&segment, 0, u32_at(segment.bytes, PAGE_CONTINUED)); at < segment.size;) {
+        uint8_t record[RECORD_BEGINNING_BYTES] = { 0 };
+        int64_t time_us = 0;
+        (void)screen_walk(&segment, at, sizeof record, record, false);
+        const size_t length = u32_at(record, 0);
+        const unsigned operation = record[RECORD_INFO] & INFO_TRANSACTION_MASK;
+        if (length < RECORD_HEADER_BYTES ||
+            (record[RECORD_MANAGER] == MANAGER_XLOG && (record[RECORD_INFO] & INFO_MASK) == INFO_SWITCH))
+            break;
+        if (record[RECORD_MANAGER] == MANAGER_TRANSACTION && operation <= INFO_LAST_WITH_TIME &&
+            operation != INFO_PREPARE && screen_walk(&segment, at, length, NULL, false) <= segment.size)
+            memcpy(&time_us, screen_find_data(record), sizeof time_us);
+        if (time_us > 0 && time_us < INT64_MAX - YEAR_2000_US)
+            last_us = time_us + YEAR_2000_US;
+        at = screen_skip(&segment, at, length);
+    }
+    return last_us;
+}
+
 int screen_segment(struct restore *restore, const char *name, const char *path, struct err *err)
 {
     AUTO(segment) segment = { 0 };

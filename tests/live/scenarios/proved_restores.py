@@ -466,8 +466,20 @@ def restore_drill(stage, note):
         sees(primary, "a unindexed")
         expect(restore(primary, *drill, check=False), "is open")
         named_problems.wait(primary, "restore_test_failed")
+
+    def outlasts_a_canceled_restore():
+        ended = primary.status()["drill"]["backup_ended"]
+        restore(primary, "--to", "latest", "--backup", backup, "--no-wait")
+        restore(primary, "--cancel")
+        expect(metrics(), "raftmgr_restore_proved_backup_timestamp_seconds{")
+        standby.stop_daemon()
+        standby.start_daemon()
+        for node in cluster.nodes:
+            wait_for(f"{node.name} to know when the tested backup has ended",
+                     lambda node=node: ((node.status() or {}).get("drill") or {}).get("backup_ended") == ended, 30)
+        cluster.wait_settled()
     each_case(primary, note, untested, passes, backups_are_gone, hole_that_the_node_could_fill, damaged_newest, wrong_index,
-              gives_way, passes)
+              gives_way, passes, outlasts_a_canceled_restore)
 
 
 @scenario(durability=(), bare=BARE)
