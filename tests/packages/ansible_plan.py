@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
 """The plan of the Ansible role founds no second cluster, moves no data aside, and updates in order. This needs no Ansible."""
+import datetime
 import itertools
 import json
 import runpy
@@ -26,7 +27,7 @@ def seen(host, state, down):
               "of_cluster": member or state == "old disk", "sized": False}
     return {"configured": configured, "identity": [NODES[host]["id"], host, KINDS[host]], "joins": configured and not member,
             "source": {"host": host}, "has_block": False, "removed": False, "cloning": False, "stale": False, "durability": {},
-            "cluster_id": "f" if state == "stranger" else "c" if member else "", "enabled": configured,
+            "cluster_id": "f" if state == "stranger" else "c" if member else "", "enabled": configured, "staging": False,
             "active": state == "member", "status": status if state == "member" else {}, "server": {} if host == "w" else server}
 
 
@@ -42,11 +43,13 @@ def plan(*states, older=False, status=None, **more):
     return PLAN["plan"](clusters, {host: json.dumps({**look, "nodes": {"shop": node}}) for host, node in nodes.items()})
 
 
-def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, archive=(None, "none"), **more):
+def backup_plan(states, system="7", major="15", generation=0, foreign="", repository=True, archive=(None, "none"),
+                second=None, numbers=(1,), **more):
     """The repository host r has a stanza of this system, without a backup. archive: the cluster's stanza and timeout."""
     clusters = {"shop": {"postgresql": 15, "nodes": NODES, "backup": {"host": "r"}, **more}}
-    stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"},
-              "repositories": {"1": {"system": system, "major": major, "backups": 0}}}
+    stanza = {"configured": True, "foreign": foreign, "servers": {"a": "/known"}, "numbers": numbers,
+              "repositories": {number: {"system": each, "major": major, "backups": 0}
+                               for number, each in (("1", system), ("2", second)) if each is not None}}
     looks = {}
     for host, state in {**dict(zip(NODES, states)), "r": "repository" if repository else "unseen"}.items():
         if state == "unseen":
@@ -58,6 +61,27 @@ def backup_plan(states, system="7", major="15", generation=0, foreign="", reposi
             nodes["shop"]["status"] |= {"generation": generation, "archiving": False, "drilled": False}
         looks[host] = json.dumps({"layout": asked["layout"], "packages": {}, "nodes": nodes, "pgbackrest": {
             "key": f"key of {host}", "host_key": "x", "timers": [], "stanzas": dict.fromkeys(asked["stanzas"], stanza)}})
+    return PLAN["plan"](clusters, looks)
+
+
+def copy_plan(state, facts=None, status=None, backups=1, hosts="abr", **more):
+    """The cluster `shop` has the node b, which is in this state, and the new node a. It copies `live` from the host r."""
+    clusters = {"live": {"postgresql": 15, "nodes": {"x": {"id": 1}}, "backup": {"host": "r"}},
+                "shop": {"postgresql": 15, "nodes": {name: NODES[name] for name in "ba"}, "backup": {"host": "r"},
+                         "users": {"app": None}, "restore_from": {"cluster": "live", "to": "latest"}, **more}}
+    clusters["shop"] = {key: value for key, value in clusters["shop"].items() if value is not None}
+    stanzas = {name: {"configured": True, "foreign": "", "servers": {}, "numbers": [1],
+                      "repositories": {"1": {"system": system, "major": "15", "backups": count}}}
+               for name, system, count in (("live", "7", backups), ("shop", "", 0))}
+    looks = {}
+    for host in hosts:
+        asked = PLAN["request"](clusters, host, "", False)
+        nodes = {"shop": seen(host, state if host == "b" else "empty", []) | {"empty": True}} if asked["nodes"] else {}
+        if host == "b" and state == "member":
+            node = nodes["shop"] = nodes["shop"] | {"archives_to": None, **(facts or {})}
+            node["status"] |= {"members": node["status"]["members"][1:2], "generation": 0, "archiving": False, **(status or {})}
+        looks[host] = json.dumps({"layout": asked["layout"], "packages": {}, "nodes": nodes, "pgbackrest": {
+            "key": "key", "host_key": "x", "timers": [], "stanzas": {name: stanzas[name] for name in asked["stanzas"]}}})
     return PLAN["plan"](clusters, looks)
 
 
@@ -240,6 +264,20 @@ class Backups(unittest.TestCase):
         for option, notes in (("repo2-type", 1), ("repo1-type", 0)):
             self.assertEqual(len(backup_plan(self.ALL, backup={"host": "r", "options": {option: "s3"}})["notes"]), notes)
 
+    def test_nodes_push_to_a_second_repository_once_it_has_the_stanza(self):
+        cluster = {"backup": {"host": "r", "second": {"s3": self.S3, "retention": 9}}}
+        for second, numbers, pushes, grows in ((None, [1], False, False), ("7", [1], True, True), ("7", [1, 2], True, False),
+                                               ("", [1, 2], True, False)):
+            made = backup_plan(self.ALL, second=second, numbers=numbers, **cluster)
+            node, host = (TEXT["pgbackrest_lines"](cluster, made["access"][name][0]) for name in "ar")
+            self.assertEqual(("repo2-host=r" in node, made["access"]["a"][0]["grows"]), (pushes, grows))
+            self.assertEqual(made["access"]["r"][0]["added"], [2] * (2 not in numbers))
+            self.assertNotIn("word", node + json.dumps(made))
+            self.assertIn("repo2-s3-key-secret=word\nrepo2-retention-full=9\n", host)
+            self.assertEqual([step["first"] for step in made["schedule"].get("r", [])], [[1, 2]] if second else [])
+            self.assertEqual((bool(made["stanza"]), made["notes"]), (not second, []))
+        self.assertEqual(TEXT["hide"]("a word", {"nodes": {}, **cluster}), "a ***")
+
     def test_without_a_host_each_node_has_the_timers_and_the_primary_begins(self):
         made = backup_plan(self.ALL, repository=False, backup={"s3": self.S3})
         self.assertEqual({host: steps[0]["first"] for host, steps in made["schedule"].items()}, {"a": [], "b": [1]})
@@ -249,12 +287,65 @@ class Backups(unittest.TestCase):
     def test_mistakes_in_the_variables(self):
         for wrong, words in (({"backup": {}}, "needs host"), ({"backup": {"s3": {"bucket": "b"}}}, "endpoint"),
                              ({"backup": {"s3": self.S3, "host": "r"}}, "without"),
+                             ({"backup": {"s3": self.S3, "second": {"path": "/x"}}}, "on the repository host"),
+                             ({"backup": {"s3": self.S3, "second": {"s3": self.S3}}}, "same place"),
+                             ({"backup": {"host": "r", "second": {"path": "/var/lib/pgbackrest/"}}}, "same place"),
+                             ({"backup": {"host": "r", "second": {}}}, "either s3"),
                              ({"backup": {"host": "a"}}, "choose another"),
                              ({"backup": {"host": "r", "path": "here"}}, "absolute"),
                              ({"backup": {"host": "r", "options": {"pg1-path": "/"}}}, "set by the role"),
                              ({"parameters": {"archive_command": "true"}}, "remove archive_mode")):
             with self.assertRaisesRegex(ValueError, words):
                 backup_plan(self.ALL, **wrong)
+
+
+class Copies(unittest.TestCase):
+    LATER = ("join", "manage", "stanza", "archive", "schedule", "provide", "configure")
+
+    def test_a_new_copy_is_filled_before_all_else(self):
+        made = copy_plan("empty")
+        self.assertEqual((list(made["found"]), made["stage"]), (["b"], {}))
+        self.assertIn("shop: restore the backup of live", made["todo"])
+        made = copy_plan("member")
+        self.assertEqual((list(made["stage"]), [step for step in self.LATER if made[step]]), (["b"], []))
+        step = made["stage"]["b"][0]
+        self.assertIn("--stanza=live", step["defaults"]["restore_command"])
+        self.assertNotIn("live", json.dumps(step["afterwards"]))
+        made = copy_plan("member", {"empty": False}, {"generation": 1})
+        self.assertEqual((made["stage"], list(made["join"]), made["stanza"]["r"][0]["stanza"]), ({}, ["a"], "shop"))
+
+    def test_data_is_never_replaced(self):
+        self.assertIn("has data", "".join(copy_plan("data")["refused"]))
+        made = copy_plan("member", {"staging": True, "empty": False})
+        self.assertTrue("has got data" in "".join(made["refused"]) and not made["stage"])
+        two = seen("b", "member", [])["status"]["members"][:2]
+        for facts, status in (({"empty": False}, {}), ({}, {"archiving": True}), ({}, {"members": two}), ({}, {"generation": 1})):
+            made = copy_plan("member", facts, status)
+            self.assertFalse(made["stage"])
+            self.assertEqual("no effect" in "".join(made["notes"]), "generation" not in status)
+
+    def test_a_run_that_has_ended_half_way_is_finished_first(self):
+        for empty, status in ((True, {"changing": True}), (False, {"generation": 1})):
+            made = copy_plan("member", {"staging": True, "empty": empty}, status)
+            self.assertEqual((list(made["stage"]), [step for step in self.LATER if made[step]]), (["b"], []))
+        made = copy_plan("member", {"staging": True}, restore_from=None)
+        self.assertTrue("put restore_from back" in "".join(made["refused"]) and not made["manage"])
+
+    def test_without_a_backup_the_copy_waits(self):
+        for more, words in (({"backups": 0}, "shows no backup"), ({"hosts": "ab", "backup": None}, "repository host r")):
+            made = copy_plan("member", **more)
+            self.assertIn(words, "".join(made["refused"]))
+            self.assertEqual([step for step in ("stage", *self.LATER) if made[step]], [])
+
+    def test_mistakes_in_the_variables(self):
+        for wrong, words in (({"restore_from": {"cluster": "live"}}, "needs cluster and to"),
+                             ({"restore_from": {"cluster": "shop", "to": "latest"}}, "another cluster"),
+                             ({"restore_from": {"cluster": "live", "to": datetime.datetime(2026, 1, 31)}}, "quotes"),
+                             ({"postgresql": 17}, "major version"), ({"nodes": {"x": {"id": 1}}, "port": 5433}, "other hosts"),
+                             ({"nodes": {"r": {"id": 1}}, "backup": None}, "other hosts"),
+                             ({"node_settings": {"restore_command": "x"}}, "take the place")):
+            with self.assertRaisesRegex(ValueError, words):
+                copy_plan("empty", **wrong)
 
 
 class Tls(unittest.TestCase):

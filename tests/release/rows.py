@@ -119,7 +119,7 @@ def packages():
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
-    for part in ("fleet", "accidents", "disasters", "production", "example", "later", "links"):
+    for part in ("fleet", "accidents", "disasters", "production", "example", "later", "copies", "links"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/next-debian", "make test-hosts-next-debian", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_TWO_MAJORS)

@@ -27,6 +27,9 @@ NOBODY = 65534
 LINKS_MAX = 40
 PLAIN_OPTION = r"(host|port|user|dbname|connect_timeout|sslmode|sslrootcert)=[\w.:/-]+"
 CERTIFICATE = r"-+BEGIN CERTIFICATE-+\n[A-Za-z0-9+/=\n]+-+END CERTIFICATE-+\n"
+IS_EMPTY = ("SELECT NOT EXISTS (SELECT FROM pg_database WHERE datname NOT IN ('postgres', 'repmgr', 'template0', 'template1'))"
+            f" AND NOT EXISTS (SELECT FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace WHERE c.oid >= {FIRST_USER_OID}"
+            " AND relkind IN ('r', 'm') AND nspname <> 'repmgr') AND NOT EXISTS (SELECT FROM pg_largeobject_metadata)")
 DURABILITY = ("durability", "synchronous_count", "synchronous_locations")
 
 
@@ -203,6 +206,12 @@ def memory_mb() -> int:
     return min(total, int(allowed) if allowed.isdigit() else total) >> 20
 
 
+def is_empty(node: Json) -> bool:
+    """The server has only what the founding has made."""
+    return all(output("psql", "-XAtw", f"--port={node['port']}", "-c", "SET search_path = pg_catalog", "-qc", IS_EMPTY, database,
+                      uid=node["uid"]) == "t\n" for database in ("postgres", "repmgr"))
+
+
 def instance(node: Json) -> Json:
     config = Path(node["config"])
     settings, unit, exported = {}, {}, {}
@@ -233,6 +242,10 @@ def instance(node: Json) -> Json:
         "durability": {name: exported.get(name, "").strip("'") or None for name in DURABILITY},
         "archives_to": pushes[1] if pushes and mode in ("on", "always") else None,
         "archives_always": mode == "always",
+        "empty": node["is_copy"] and active and is_empty(node),
+        "staging": Path(node["origin_directory"]).exists() or
+        (f"{node['origin_directory']}/" in settings.get("restore_command", "")
+         and "postgresql.max_logical_replication_workers" in exported),
         "archive_timeout": {"": "none", "'60s'": "role's"}.get(exported.get("postgresql.archive_timeout", ""), "other"),
         "tls": tls(node["tls_directory"], settings.get("conninfo", ""), exported) if node["tls_directory"] else {},
         "status": status(node) if active else {},
@@ -261,6 +274,7 @@ def stanza(name: str, is_repository: bool) -> Json:
         "foreign": next((str(path) for path in files if f"[{name}]" in read(path).split() and not (is_own and path == own)), ""),
         "servers": {value: options.get(key.replace("host", "path")) for key, value in options.items()
                     if re.fullmatch(r"pg\d+-host", key)},
+        "numbers": sorted({int(found[1]) for key in options if (found := re.match(r"repo(\d+)-", key))}),
         "repositories": {row["key"]: repository(info, row["key"]) for row in info.get("repo", [])},
     }
 

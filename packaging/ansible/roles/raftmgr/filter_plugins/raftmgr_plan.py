@@ -2,6 +2,7 @@
 
 A cluster whose state is in doubt gets no step, and a sentence that says why. A plan has no values of settings.
 """
+import datetime
 import hashlib
 import ipaddress
 import json
@@ -13,10 +14,12 @@ Json = dict[str, Any]
 
 STEPS = ("install", "start", "found", "prepare", "join", "remove", "retire", "configure", "manage", "report",
          "access", "stanza", "archive", "schedule", "drill", "authorize", "share", "certify", "trust", "encrypt", "disown",
-         "provide", "proxy", "unproxy")
+         "provide", "proxy", "unproxy", "stage")
+# A copy that still has the empty data of its founding gets no other step.
+BEFORE_STAGE = ("start", "found", "later", "access", "authorize", "share", "certify", "trust")
 CLUSTER_KEYS: Json = {"postgresql": (int, str), "port": int, "peer_port": int, "nodes": dict, "node_settings": dict,
                       "settings": dict, "parameters": dict, "hba": list, "backup": dict, "tls": bool, "authority": str,
-                      "proxy": dict, "users": dict, "databases": dict, "size_memory": bool}
+                      "proxy": dict, "users": dict, "databases": dict, "size_memory": bool, "restore_from": dict}
 PROXY_KEYS: Json = {"hosts": list, "absent": list, "listen": str, "port": int, "read_port": int, "pgbouncer": list,
                     "names": list}
 PROXY_DEFAULTS: Json = {"hosts": [], "absent": [], "listen": "127.0.0.1", "port": 7432, "pgbouncer": [], "names": []}
@@ -24,7 +27,10 @@ LOOPBACK = ("localhost", "127.0.0.1", "::1")
 WILDCARDS = ("0.0.0.0", "::", "*")
 OBJECT_KEYS: Json = {"users": {"password": str}, "databases": {"owner": str, "extensions": list}}
 BACKUP_KEYS: Json = {"host": str, "address": str, "path": str, "retention": int, "full": str, "differential": str,
-                     "drill": bool, "options": dict, "s3": dict}
+                     "drill": bool, "options": dict, "s3": dict, "second": dict}
+SECOND_KEYS: Json = {"path": str, "s3": dict, "retention": int}
+ORIGIN_KEYS: Json = {"cluster": str, "to": str, "timeline": int}
+RESTORE_SETTINGS = {"restore_command", "restore_backup_command", "barman_host"}
 S3_KEYS: Json = {"bucket": str, "endpoint": str, "region": str, "key": str, "secret": str, "path": str, "passphrase": str}
 BACKUP_DEFAULTS: Json = {"path": "/var/lib/pgbackrest", "retention": 2, "full": "Sun 01:00", "differential": "Mon..Sat 01:00",
                          "drill": True}
@@ -62,7 +68,7 @@ def check_keys(where: str, given: Any, known: Json, required: tuple[str, ...]) -
         require(key in known, f"{where}.{key} is unknown: the keys are {', '.join(known)}")
         # Ansible makes a text of a number that a template gives.
         require(str(value).isdigit() and int(value) > 0 if known[key] is int else isinstance(value, known[key]),
-                f"{where}.{key} has a wrong type or value" + (": put it in quotes" if isinstance(value, float) else ""))
+                f"{where}.{key} has a wrong type or value" + ": put it in quotes" * isinstance(value, (float, datetime.date)))
         require(known[key] is not list or key == "hba" or all(each and isinstance(each, str) for each in value),
                 f"{where}.{key} is not a list of names")
 
@@ -85,6 +91,8 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
     require(not settings & FIXED_SETTINGS, f"{where}: settings cannot change {', '.join(settings & FIXED_SETTINGS)}")
     tls = cluster.get("tls") and not given.get("witness")
     require(not tls or "conninfo" not in settings, f"{where}: tls sets conninfo, so remove it from the settings")
+    require("restore_from" not in cluster or not settings & RESTORE_SETTINGS,
+            f"{where}: {', '.join(settings & RESTORE_SETTINGS)} would take the place of restore_from: remove one of them")
     named = name != "default"
     config = f"/etc/raftmgr/{name}/raftmgr.conf" if named else "/etc/raftmgr/raftmgr.conf"
     version = str(cluster["postgresql"])
@@ -102,6 +110,7 @@ def read_node(name: str, cluster: Json, host: str) -> Json:
         "data_directory": given.get("data_directory", f"/var/lib/postgresql/{major}/{server}"),
         "config": config, "state_directory": f"/var/lib/raftmgr-{name}" if named else "/var/lib/raftmgr",
         "unit": f"raftmgrd@{name}" if named else "raftmgrd",
+        "is_copy": "restore_from" in cluster and not given.get("witness"), "origin_directory": f"/etc/pgbackrest/origin-{name}",
         "rmctl": ["rmctl", "--cluster", name] if named else ["rmctl", "-f", config],
     }
 
@@ -133,27 +142,53 @@ def read_nodes(clusters: Json) -> list[Json]:
     return nodes
 
 
+def check_s3(where: str, given: Json) -> None:
+    check_keys(where, given, S3_KEYS, ("bucket", "endpoint", "region"))
+    require(all(value.isprintable() for value in given.values()) and given.get("path", "/").startswith("/"),
+            f"{where} needs values of one line, and an absolute path")
+
+
+def check_second(where: str, backup: Json) -> None:
+    """A directory on each node would get only the WAL of that node's time as the primary."""
+    def place(given: Json) -> tuple[str, ...]:
+        s3 = given.get("s3", {})
+        path = s3.get("path", "/pgbackrest") if s3 else given.get("path", BACKUP_DEFAULTS["path"])
+        return s3.get("endpoint", ""), s3.get("bucket", ""), path.rstrip("/")
+
+    second = backup["second"]
+    check_keys(where, second, SECOND_KEYS, ())
+    require("path" not in second if "s3" in second else "host" in backup and "path" in second,
+            f"{where} needs either s3, or a path on the repository host")
+    if "s3" in second:
+        check_s3(f"{where}.s3", second["s3"])
+    else:
+        require(second["path"].startswith("/") and second["path"].isprintable(), f"{where} needs an absolute path")
+    require(place(second) != place(backup), f"{where} is the same place as the first repository")
+
+
 def read_backup(name: str, cluster: Json, nodes: list[Json]) -> Json:
-    """Everything but the options and s3, which have secrets. Without a repository host, `host` is empty."""
+    """Everything but the options, s3 and second, which have secrets. Without a repository host, `host` is empty."""
     where, given = f"raftmgr_clusters.{name}.backup", cluster["backup"]
     check_keys(where, given, BACKUP_KEYS, ())
     require(not {"host", "address", "path"} & set(given) if "s3" in given else given.get("host"),
             f"{where} needs host, or s3 without host, address and path")
     if "s3" in given:
-        check_keys(f"{where}.s3", given["s3"], S3_KEYS, ("bucket", "endpoint", "region"))
-        require(all(value.isprintable() for value in given["s3"].values()) and given["s3"].get("path", "/").startswith("/"),
-                f"{where}.s3 needs values of one line, and an absolute path")
+        check_s3(f"{where}.s3", given["s3"])
+    if "second" in given:
+        check_second(f"{where}.second", given)
+    managed = "12" if "second" in given else "1"
     require(not any(node["host"] == given.get("host") and not node["witness"] and not node["absent"] for node in nodes),
             f"{where}.host has a node with data of this cluster, and would lose the backups together with it: choose another")
     require(not {"archive_mode", "archive_command", "archive_library"} & set(cluster.get("parameters", {})),
             f"{where} sets up archiving: remove archive_mode, archive_command and archive_library from parameters")
     for key, value in given.get("options", {}).items():
         require(re.fullmatch(r"[a-z0-9-]+", str(key)) and "\n" not in str(value), f"{where}.options.{key} is not a valid option")
-        require(not re.fullmatch(r"pg\d+-(host|path|port)|repo1-(host|path|retention-full)|cmd-ssh", key),
+        require(not re.fullmatch(rf"pg\d+-(host|path|port)|repo[{managed}]-(host|path|retention-full)|cmd-ssh", key),
                 f"{where}.options.{key} is set by the role: use host, path and retention")
-    backup = {**BACKUP_DEFAULTS, "host": "", "address": given.get("host"), "repositories": [1],
-              "unused": any(re.match(r"repo(?!1-)\d", key) for key in given.get("options", {})),
-              **{key: given[key] for key in given if key not in ("options", "s3")}}
+    backup = {**BACKUP_DEFAULTS, "host": "", "address": given.get("host"), "repositories": list(map(int, managed)),
+              "unused": any(re.match(rf"repo(?![{managed}]-)\d", key) for key in given.get("options", {})),
+              **{key: given[key] for key in given if key not in ("options", "s3", "second")}}
+    backup["directories"] = [each["path"] for each in (backup, given.get("second", {})) if "path" in each]
     require(backup["path"].startswith("/") and backup["full"], f"{where} needs an absolute path, and a time for full")
     stanza = "main" if name == "default" else name
     return {**backup, "stanza": stanza, "archive_command": f"pgbackrest --stanza={stanza} archive-push %p"}
@@ -164,6 +199,28 @@ def read_backups(clusters: Json, nodes: list[Json]) -> Json:
                for name, cluster in clusters.items() if "backup" in cluster}
     require(not {"default", "main"} <= set(backups), "the clusters default and main would both have the stanza main")
     return backups
+
+
+def read_origins(clusters: Json, nodes: list[Json], backups: Json) -> Json:
+    """The key restore_from of each cluster that has it, with the original's backup."""
+    def data_hosts(name: str) -> set[str]:
+        return {node["host"] for node in nodes if node["cluster"] == name and not node["witness"] and not node["absent"]}
+
+    origins = {}
+    for name, cluster in clusters.items():
+        if "restore_from" not in cluster:
+            continue
+        where, given = f"raftmgr_clusters.{name}.restore_from", cluster["restore_from"]
+        check_keys(where, given, ORIGIN_KEYS, ("cluster", "to"))
+        original = given["cluster"]
+        require(original != name and original in backups, f"{where}.cluster must name another cluster that has the key backup")
+        require(len({node["major"] for node in nodes if node["cluster"] in (name, original)}) == 1,
+                f"{where} needs the major version of PostgreSQL that {original} has")
+        shared = data_hosts(name) & {*data_hosts(original), backups[original]["host"]}
+        require(not shared, f"{where}: user postgres of {', '.join(sorted(shared))} can write to the archive of {original}, so"
+                            " put the copy on other hosts")
+        origins[name] = {"original": original, "to": given["to"], "timeline": given.get("timeline"), "backup": backups[original]}
+    return origins
 
 
 def read_proxies(clusters: Json, nodes: list[Json]) -> Json:
@@ -209,14 +266,15 @@ def request(clusters: Json, host: str, raftmgr: str, newest: bool) -> Json:
     packages |= {"raftmgr": raftmgr} if served else {}
     packages = {name: wanted or ("newest" if newest else "") for name, wanted in packages.items()}
     backups = read_backups(clusters, nodes)
+    origins = read_origins(clusters, nodes, backups)
     with_data = [node["cluster"] for node in own if not node["witness"] and not node["absent"]]
     stanzas = {backup["stanza"]: backup["host"] in (host, "") for name, backup in backups.items()
                if backup["host"] == host or name in with_data}
     packages |= {"pgbouncer": ""} if any(proxy["pgbouncer"] for proxy in served) else {}
     # All hosts need the same version of pgBackRest, so an update of one host at a time would interrupt archiving.
-    return {"layout": digest(nodes, backups, proxies), "nodes": own, "stanzas": stanzas,
+    return {"layout": digest(nodes, backups, proxies, origins), "nodes": own, "stanzas": stanzas,
             "proxies": {name: tls_directory(name) for name, proxy in proxies.items() if host in proxy["hosts"] + proxy["absent"]},
-            "packages": packages | ({"pgbackrest": ""} if stanzas else {})}
+            "packages": packages | ({"pgbackrest": ""} if stanzas or origins.keys() & with_data else {})}
 
 
 # -- one cluster --------------------------------------------------------------------------------------------------------------
@@ -233,6 +291,7 @@ class Cluster:
     authority: str = ""
     provides: bool = False
     sizes: bool | None = None
+    origin: Json = field(default_factory=dict)
     status: Json = field(default_factory=dict)
     steps: list[Json] = field(default_factory=list)
     notes: list[str] = field(default_factory=list)
@@ -398,6 +457,13 @@ def plan_membership(cluster: Cluster, contact: Json | None) -> None:
                 cluster.refused.append(str(refusal))
 
 
+def awaits_copy(cluster: Cluster) -> Json | None:
+    """Returns the founder if its data may be replaced, or if a run has ended in the middle of that."""
+    status = cluster.status
+    is_new = status and cluster.origin and len(status["members"]) == 1 and not status["generation"] and not status["archiving"]
+    return next((node for node in cluster.nodes if node["cluster_id"] and (node["staging"] or (is_new and node["empty"]))), None)
+
+
 def plan_existing(cluster: Cluster) -> None:
     known = [node for node in cluster.nodes if node["cluster_id"]]
     require(len({node["cluster_id"] for node in known}) == 1, f"{names(known)} are members of different clusters")
@@ -412,7 +478,7 @@ def plan_existing(cluster: Cluster) -> None:
     require(len({row["node_id"] for node in serving for row in node["status"]["members"] if row["role"] == "primary"}) == 1,
             f"{names(serving)} do not name the same primary: see rmctl status")
     cluster.status = min(serving, key=lambda node: bool(node["witness"]))["status"]
-    require(not cluster.status["changing"], "an upgrade or a restore is open: see rmctl status")
+    require(not cluster.status["changing"] or awaits_copy(cluster), "an upgrade or a restore is open: see rmctl status")
     # A witness may be untrusted, so a node with data runs all commands that change the cluster.
     contact = min((node for node in serving if not node["witness"] and not node["absent"]),
                   key=lambda node: bool(cluster.member(node)["role"] != "primary"), default=None)
@@ -454,7 +520,10 @@ def plan_access(cluster: Cluster, hosts: Json) -> None:
     """A repository host logs in to each node with data, and each of these logs in to it."""
     backup = cluster.backup
     nodes = [node for node in cluster.nodes + cluster.unseen if not node["witness"]]
-    known = hosts[backup["host"]]["stanzas"][backup["stanza"]]["servers"] if backup["host"] else {}
+    served = hosts[backup["host"]]["stanzas"][backup["stanza"]] if backup["host"] else {"servers": {}, "repositories": {}}
+    known = served["servers"]
+    # A node pushes to a second repository only after that has the stanza, or its archiving would fail.
+    ready = [int(number) for number, row in served["repositories"].items() if row["system"]]
     # Until its clone, a new node may run Debian's empty server. pgBackRest refuses a stanza with two primaries.
     founders = {step["host"] for step in cluster.steps if step["step"] == "found"}
     unrelated = {node["host"] for node in cluster.nodes if node["server"].get("runs") and not node["cluster_id"]} - founders
@@ -464,8 +533,13 @@ def plan_access(cluster: Cluster, hosts: Json) -> None:
                if not node["absent"] and node["host"] not in unrelated and ("server" in node or address(node) in known)]
 
     def add(host: str, peers: dict[str, str], **more: Any) -> None:
-        text = "" if hosts[host]["stanzas"][backup["stanza"]]["configured"] else f"set up pgBackRest on {host}"
-        cluster.add_on("access", host, text, backup=backup, has_key=bool(hosts[host]["key"]), **more,
+        stanza = hosts[host]["stanzas"][backup["stanza"]]
+        is_direct = backup["host"] in (host, "")
+        used = [number for number in backup["repositories"] if is_direct or number in (1, *stanza["numbers"], *ready)]
+        added = [number for number in used if number not in (1, *stanza["numbers"])]
+        text = f"set up pgBackRest on {host}" if added or not stanza["configured"] else ""
+        cluster.add_on("access", host, text, backup=backup, has_key=bool(hosts[host]["key"]), **more, repositories=used,
+                       added=added if is_direct else [], grows=bool(added) and not is_direct,
                        peers=[{"host": peer, "address": at, "key": hosts[peer]["key"], "host_key": hosts[peer]["host_key"]}
                               for peer, at in peers.items() if hosts[peer]["key"]])
 
@@ -552,7 +626,7 @@ def plan_backup(cluster: Cluster, hosts: Json) -> None:
                 f"{each} has no SSH host key in /etc/ssh for pgBackRest: install openssh-server")
     with_data = [step for step in cluster.steps if not step["witness"]]
     if cluster.backup["unused"]:
-        cluster.notes.append("backup.options name a second repository, but the role sets up and backs up only repo1")
+        cluster.notes.append("backup.options name a repository that gets no WAL and no backup from the role: use backup.second")
     reached = not host or host in hosts
     if reached:
         plan_access(cluster, hosts)
@@ -564,6 +638,52 @@ def plan_backup(cluster: Cluster, hosts: Json) -> None:
             step.update(configures=True, defaults={"restore_command": f'pgbackrest --stanza={name} archive-get %f "%p"'})
     if contact := cluster.contact():
         plan_repositories(cluster, hosts, contact)
+
+
+# -- a copy of another cluster ------------------------------------------------------------------------------------------------
+
+def plan_stage(cluster: Cluster, founder: Json, hosts: Json) -> None:
+    origin, backup = cluster.origin, cluster.origin["backup"]
+    host, directory = backup["host"], founder["origin_directory"]
+    require(cluster.status["generation"] or founder["empty"],
+            f"it has got data before its restore, which restore_from does not replace. To keep that, delete {directory} on"
+            f" {founder['host']}, and run rmctl config reset --postgresql max_logical_replication_workers")
+    if host and host not in hosts:
+        cluster.refused.append(f"restore_from needs the repository host {host} in the run")
+    elif host and not any(row["backups"] for row in hosts[host]["stanzas"][backup["stanza"]]["repositories"].values()):
+        cluster.refused.append(f"{host} shows no backup of {origin['original']} yet: run the role again when it has one")
+    else:
+        usual: Json = next((step["defaults"] for step in cluster.steps
+                            if step["host"] == founder["host"] and step.get("defaults")), {})
+        command = f'pgbackrest --config={directory}/pgbackrest.conf --stanza={backup["stanza"]} archive-get %f "%p"'
+        cluster.add("stage", founder, f"restore the backup of {origin['original']} on {founder['host']}", **origin,
+                    directory=directory, name=founder["name"], port=founder["port"], repositories=backup["repositories"],
+                    servers=[{"port": founder["port"], "path": founder["server"]["directory"]}],
+                    known_host=host and f"{backup['address']} {hosts[host]['host_key']}",
+                    configures=True, defaults=usual | {"restore_command": command},
+                    afterwards={"cluster": founder["cluster"], "config": founder["config"], "configures": True,
+                                "defaults": usual})
+
+
+def plan_copy(cluster: Cluster, looks: Json) -> None:
+    """Only a cluster that has just been founded is filled. Until then it has no other node, no archive and no client."""
+    founder = awaits_copy(cluster)
+    require(cluster.origin or not founder, "its restore from another cluster has not ended: put restore_from back, and run again")
+    if not cluster.origin:
+        return
+    is_founded = any(node["cluster_id"] for node in cluster.nodes)
+    require(is_founded or not any(node["server"].get("content") == "data" and not node["configured"] for node in cluster.nodes),
+            "a server has data, which restore_from does not replace: move it away, or remove that key")
+    if is_founded and not founder:
+        if cluster.status and not cluster.status["generation"]:
+            cluster.notes.append("restore_from has no effect, because the cluster is not new and empty")
+        return
+    for step in cluster.steps:
+        step["step"] = step["step"] if step["step"] in BEFORE_STAGE else "later"
+    if not founder:
+        cluster.add_on("later", "", f"restore the backup of {cluster.origin['original']}")
+    elif cluster.status:
+        plan_stage(cluster, founder, {host: look["pgbackrest"] for host, look in looks.items()})
 
 
 # -- verified replication -----------------------------------------------------------------------------------------------------
@@ -754,6 +874,7 @@ def plan_cluster(cluster: Cluster, looks: Json) -> None:
         if cluster.steps and any(node["tls_directory"] for node in cluster.nodes):
             plan_tls(cluster)
         plan_applications(cluster, looks)
+        plan_copy(cluster, looks)
     except Refused as refusal:
         cluster.steps, cluster.status, cluster.addresses = [], {}, []
         cluster.refused.append(str(refusal))
@@ -837,7 +958,8 @@ def plan(variable: Json, outputs: dict[str, str]) -> Json:
     nodes = read_nodes(variable)
     looks = {host: harmless(json.loads(text)) for host, text in outputs.items()}
     backups, proxies = read_backups(variable, nodes), read_proxies(variable, nodes)
-    require({look["layout"] for look in looks.values()} <= {digest(nodes, backups, proxies)},
+    origins = read_origins(variable, nodes, backups)
+    require({look["layout"] for look in looks.values()} <= {digest(nodes, backups, proxies, origins)},
             "raftmgr_clusters is not the same for all hosts")
     result: Json = {**{step: {} for step in STEPS}, "update": [], "todo": [], "notes": [], "refused": [],
                     "addresses": []}
@@ -850,7 +972,8 @@ def plan(variable: Json, outputs: dict[str, str]) -> Json:
                                  proxy=proxies.get(name, {}), authority=given.get("authority", ""),
                                  proxy_hosts={host: look["proxies"][name] for host, look in looks.items()
                                               if name in look.get("proxies", {})},
-                                 provides=bool(given.get("users") or given.get("databases")), sizes=given.get("size_memory"))
+                                 provides=bool(given.get("users") or given.get("databases")), sizes=given.get("size_memory"),
+                                 origin=origins.get(name, {}))
         plan_cluster(clusters[name], looks)
     for host, look in looks.items():
         plan_host(host, look["packages"], list(clusters.values()), result)

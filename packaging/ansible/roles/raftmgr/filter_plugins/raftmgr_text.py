@@ -41,15 +41,19 @@ def s3_options(s3: Json, repository: str) -> Json:
 def pgbackrest_lines(cluster: Json, step: Json) -> str:
     """The section of a stanza. If there is a repository host, only that gets the repositories' options, such as passwords."""
     backup, given = step["backup"], cluster["backup"]
-    repositories = [f"repo{number}" for number in backup["repositories"]]
-    options = {"cmd-ssh": "/etc/pgbackrest/raftmgr/ssh", "start-fast": True, "repo1-path": backup["path"],
-               **{f"{repository}-retention-full": backup["retention"] for repository in repositories},
-               **(s3_options(given["s3"], "repo1") if "s3" in given else {}),
-               **given.get("options", {})}
+    options = {"cmd-ssh": step.get("directory", "/etc/pgbackrest/raftmgr") + "/ssh", "start-fast": True,
+               "repo1-path": backup["path"], "repo1-retention-full": backup["retention"],
+               **(s3_options(given["s3"], "repo1") if "s3" in given else {})}
+    if second := given.get("second"):
+        options |= s3_options(second["s3"], "repo2") if "s3" in second else {"repo2-path": second["path"]}
+        options["repo2-retention-full"] = second.get("retention", backup["retention"])
+    options |= given.get("options", {})
     if backup["host"] not in (step["host"], ""):
-        options = {name: value for name, value in options.items() if not name.startswith("repo") or name == "repo1-path"}
-        for repository in repositories:
-            options |= {f"{repository}-host": backup["address"], f"{repository}-host-user": "postgres"}
+        # A node fetches a passphrase from the repository host, but `pgbackrest info` does so only for the first repository.
+        kept = ("repo1-path", *(("repo2-cipher-type", "repo2-cipher-pass") if 2 in step["repositories"] else ()))
+        options = {name: value for name, value in options.items() if not name.startswith("repo") or name in kept}
+        for number in step["repositories"]:
+            options |= {f"repo{number}-host": backup["address"], f"repo{number}-host-user": "postgres"}
     for number, server in enumerate(step["servers"], 1):
         options |= {f"pg{number}-host": server.get("address"), f"pg{number}-path": server["path"],
                     f"pg{number}-port": server["port"]}
@@ -82,6 +86,7 @@ def hide(text: str, cluster: Json) -> str:
     tables = [cluster.get(key, {}) for key in ("settings", "parameters", "node_settings")]
     tables += [node.get("settings", {}) for node in cluster["nodes"].values()]
     tables += [cluster.get("backup", {}).get(key, {}) for key in ("options", "s3")]
+    tables += [cluster.get("backup", {}).get("second", {}).get("s3", {})]
     tables += [user or {} for user in cluster.get("users", {}).values()]
     values = " ".join([word for table in tables for value in table.values() for word in words(value)] +
                       [rule.partition("=")[2] for rule in words(cluster.get("hba"))])

@@ -119,13 +119,13 @@
       loop_control:
         label: "{{ item.0.cluster }}: {{ item.1 }}"
 
-    - name: Make the directory of the repository
+    - name: Make the directories of the repositories
       ansible.builtin.command:
         argv: "{{ raftmgr_put }}"
         stdin: "{{ raftmgr_change | combine({'check': ansible_check_mode}) | to_json }}"
       vars:
         raftmgr_change:
-          path: "{{ item.backup.path }}"
+          path: "{{ item.1 }}"
           directory: true
           owner: postgres
           group: postgres
@@ -133,11 +133,12 @@
       register: raftmgr_put_result
       changed_when: raftmgr_put_result.stdout == "changed"
       check_mode: false
-      loop: "{{ raftmgr_steps | selectattr('backup.host', '==', inventory_hostname) | list }}"
+      loop: "{{ raftmgr_steps | selectattr('backup.host', '==', inventory_hostname) | subelements('backup.directories') }}"
       loop_control:
-        label: "{{ item.cluster }}"
+        label: "{{ item.0.cluster }}: {{ item.1 }}"
 
-    # With a wrong option, pgBackRest would stop archiving. So it reads the new file before that replaces the old one.
+    # With a wrong option, pgBackRest would stop archiving. So it reads the new file before that replaces the old one, and
+    # lists a repository that is added.
     - name: Write the options of the stanza
       ansible.builtin.command:
         argv: "{{ raftmgr_put }}"
@@ -154,6 +155,9 @@
             - >-
               for command in backup archive-push; do
               pgbackrest --config="$0" --stanza={{ item.backup.stanza }} help $command 2>&1 | grep -E "^(P00 +)?(ERROR|WARN)" && exit 1;
+              done; for repository in {{ item.added | join(' ') }}; do
+              {{ raftmgr_as_postgres | join(' ') }} pgbackrest --config="$0" --stanza={{ item.backup.stanza }} --repo=$repository
+              --io-timeout=10 --log-level-console=off --log-level-stderr=error repo-ls >/dev/null || exit;
               done; exit 0
       register: raftmgr_options
       changed_when: raftmgr_options.stdout == "changed"

@@ -52,6 +52,10 @@
       ansible.builtin.include_tasks: backup_stanza.yml
       when: raftmgr_plan.stanza | length > 0
 
+    - name: Restore the copies of other clusters
+      ansible.builtin.include_tasks: stage.yml
+      when: raftmgr_plan.stage | length > 0
+
     - name: Turn archiving and TLS on
       ansible.builtin.command:
         argv: "{{ item.0.rmctl + ['config', 'set', '--postgresql'] + item.1 }}"
@@ -134,6 +138,11 @@
   check_mode: false
   register: raftmgr_restarted
   changed_when: "'no node waits for a restart' not in raftmgr_restarted.stderr"
+
+# Until its stanza exists, a repository would refuse all WAL.
+- name: Let the nodes archive to a new repository too
+  ansible.builtin.include_tasks: backup_access.yml
+  when: not ansible_check_mode and raftmgr_plan.access.values() | flatten | selectattr('grows') | list | length > 0
 
 - name: Take the first backups, and schedule backups and restore tests
   ansible.builtin.include_tasks: backup_schedule.yml

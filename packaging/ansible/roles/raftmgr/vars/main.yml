@@ -10,4 +10,5 @@ raftmgr_put: [/usr/bin/python3, -I, -c, "{{ lookup('ansible.builtin.file', role_
 raftmgr_as_postgres: [setsid, --wait, runuser, -u, postgres, --]
 raftmgr_certify: [sh, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/certify.sh') }}", certify.sh]
 raftmgr_provide: [/usr/bin/python3, -I, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/provide.py') }}"]
+raftmgr_stage: [/usr/bin/python3, -I, -c, "{{ lookup('ansible.builtin.file', role_path ~ '/files/stage.py') }}"]
 raftmgr_back_up: /usr/local/sbin/raftmgr-back-up
