@@ -254,7 +254,57 @@ static void a_primary_writes_other_names_into_its_settings(void)
     }
 }
 
+/* A standby that streams from A has begun this action, and then A is fenced. */
+static void fence_during(struct cluster *cluster, struct node_view *view, enum act_kind kind)
+{
+    active(cluster);
+    choose_view(0, cluster, B, view);
+    view->pg.state = PG_STANDBY;
+    view->pg.conf_present = view->pg.receiver = true;
+    view->pg.conf.token = cluster->token;
+    view->pg.stopping = kind == ACT_STOP;
+    view->fetch_from = 0;
+    begin(cluster, view, kind, NOW);
+    view->acting_why = kind == ACT_STOP ? WHY_STOPPED_BY_HAND : WHY_STANDBY;
+    fenced(cluster);
+}
+
+static void actions_yield_to_a_failover(void)
+{
+    static struct cluster cluster;
+    static struct node_view view;
+    static struct node_plan plan;
+
+    for (enum act_kind kind = ACT_ADOPT; kind <= ACT_TAKE_BACK; kind++) {
+        fence_during(&cluster, &view, kind);
+        node_decide(&cluster, &view, NOW, &plan);
+        CU_ASSERT_EQUAL(plan.cancel, kind != ACT_KILL);
+    }
+    fence_during(&cluster, &view, ACT_STOP);
+    view.acting = ACT_NONE;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_STOP && plan.action.planned && plan.action.stop_fast_us <= 10 * SECOND);
+    node_observe_start(&view, &cluster, &plan, NOW);
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_FALSE(plan.cancel); /* the failover's own stop */
+
+    fence_during(&cluster, &view, ACT_STOP);
+    view.pg.state = PG_STOPPED; /* it only reads the WAL */
+    view.pg.stopping = false;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_FALSE(plan.cancel);
+
+    fence_during(&cluster, &view, ACT_STOP);
+    active(&cluster);
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT_FALSE(plan.cancel);
+    view.acting = ACT_NONE;
+    node_decide(&cluster, &view, NOW, &plan);
+    CU_ASSERT(plan.action.kind == ACT_STOP && !plan.action.planned);
+}
+
 static const struct unit_test tests[] = {
+    { "a standby's actions yield to a failover", actions_yield_to_a_failover },
     { "a restart waits for no action that fails", a_restart_waits_for_no_failing_action },
     { "a server is restarted or replaced only when nobody has reached it for a while",
       only_a_lasting_silence_has_effects },

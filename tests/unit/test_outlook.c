@@ -440,6 +440,19 @@ static void missing_commits_are_named_before_waiting_ones(void)
     CU_ASSERT(loss_is(1U << 0, "no standby is sure to have every acknowledged commit"));
 }
 
+static void a_standby_that_goes_down_is_not_counted_on(void)
+{
+    for (enum act_kind kind = ACT_NONE; kind <= ACT_REMOVE_OLD; kind++) {
+        const bool goes_down = kind == ACT_STOP || kind == ACT_KILL || kind == ACT_REWIND || kind == ACT_CLONE;
+        world_make(&world);
+        struct report *report = world_hear(&world, B, 0);
+        report->acting = kind;
+        CU_ASSERT_EQUAL(lose(1U << 0).problem != NULL, goes_down);
+        const struct assessed row = { .report = report, .verdict = VERDICT_READY, .streams = true };
+        CU_ASSERT_EQUAL(outlook_find_obstacle(&row) != NULL, goes_down);
+    }
+}
+
 static void each_obstacle_of_a_successor_is_named(void)
 {
     world_make(&world);
@@ -471,6 +484,7 @@ static void a_standby_cluster_counts_only_on_sound_nodes(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a standby that goes down is not counted on", a_standby_that_goes_down_is_not_counted_on },
     { "no failure is survivable without a next primary", nothing_is_survivable_without_a_next_primary },
     { "it counts what is only proposed", counts_what_is_only_proposed },
     { "between equals, the standby with less to replay goes first", less_to_replay_goes_first },

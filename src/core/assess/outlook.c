@@ -113,10 +113,11 @@ static struct lsn outlook_find_end(const struct outlook *outlook, const struct r
     return standby->end;
 }
 
-/* The standby's server does not answer, or it claims a stream that the primary has not seen for some time. */
+/* The standby's server does not answer or is being stopped, or it claims a stream that the primary has not seen for
+ * some time. */
 static bool outlook_hangs(const struct outlook *outlook, const struct assessed *row)
 {
-    if (!row->primary && row->report->service.hindered & HINDERED(STALL))
+    if (!row->primary && (report_hangs(row->report) || report_goes_down(row->report)))
         return true;
     return outlook->cluster->operation.kind == OPERATION_NONE &&
            row->report->upstream == outlook->cluster->primary.node_id &&

@@ -9,6 +9,8 @@ const char *outlook_find_obstacle(const struct assessed *row)
         return row->flaw->phrase;
     if (row->verdict != VERDICT_READY)
         return verdict_text(row->verdict);
+    if (report_goes_down(row->report))
+        return "its PostgreSQL is being stopped";
     if (!assess_is_fit(row->report))
         return "its disk is full or failing";
     if (row->lacks_log)

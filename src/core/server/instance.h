@@ -18,7 +18,7 @@ enum act_kind {
     ACT_ADOPT = 1,         /* begin to manage a running server: own settings file, include line, auto.conf, signal */
     ACT_START_STANDBY = 2, /* start with standby.signal and `conf`; done when it accepts connections */
     ACT_START_PRIMARY = 3, /* start in place without promotion, `conf` in force from the first connection on */
-    ACT_STOP = 4,          /* fast, then immediate after stop_fast_us, then SIGKILL; done when no process is left */
+    ACT_STOP = 4,          /* fast, then immediate after stop_fast_us, then SIGKILL; done when that server is gone */
     ACT_KILL = 5,          /* immediate and SIGKILL at once; done when no process is left */
     ACT_CONFIGURE = 6,     /* write `conf`, reload, done when a new connection sees it */
     ACT_DETACH = 7,        /* like CONFIGURE with upstream 0, and the WAL receiver is ended; done when none is left */
@@ -44,7 +44,7 @@ struct pg_action {
     bool hands_over;      /* CHECKPOINT, STOP: for a switchover. slots[0] is the target's */
     bool spares_short;    /* STOP: a primary first lets short work end (short_work.h) */
     bool ends_idle;       /* STOP: no client waits yet, so idle sessions may end first, and a checkpoint may follow */
-    bool planned;         /* CHECKPOINT, STOP: for an operator. What holds it up is ended (holders.h), */
+    bool planned;         /* CHECKPOINT, STOP: somebody waits. What holds it up is ended (holders.h), */
     bool clients_wait;    /* and no standby but the target is waited for */
     int64_t decoders_us;  /* STOP, for an upgrade: so long the consumers of logical slots may take for the last WAL */
     bool read_end;        /* STOP: then find the end of WAL on disk; with hands_over, unless the stop was clean */

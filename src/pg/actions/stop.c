@@ -3,6 +3,9 @@
  *
  * "Stopped" means that no process of the instance is left. The end of the postmaster alone is not enough: orphaned
  * backends go on committing (R40).
+ *
+ * A stop is bound to the server that it has signaled. If another program has started the next one, as "pg_ctl restart"
+ * does, the action ends and leaves that server to the next plan. A kill ends whatever runs.
  */
 #include <signal.h>
 
@@ -24,7 +27,9 @@ struct stop {
     struct idle_sessions idle;
     int64_t logins_at_us; /* when silent logins were last looked for, within the step */
     bool signaled;        /* the postmaster has got SIGINT */
-    bool ended;           /* no process is left */
+    pid_t postmaster;     /* that one; 0: none ran */
+    bool replaced;        /* it has ended, and another one runs */
+    bool ended;           /* no process of it is left */
     bool ran;             /* the control file did not say "shut down" at the beginning */
     bool orderly;         /* after the fast shutdown */
     bool hands_over;      /* for a switchover, and the server was a running primary */
@@ -59,6 +64,14 @@ static bool stop_check_processes(struct action *action, bool out_of_time)
 static bool stop_postmaster_lives(struct action *action)
 {
     return probe_signal_postmaster(action->probe, 0);
+}
+
+/* PostgreSQL starts only when no process uses the shared memory of the previous server any more. */
+static bool stop_is_overtaken(struct action *action)
+{
+    const struct stop *stop = action->state;
+
+    return probe_find_postmaster(action->probe) && action->probe->postmaster.pid != stop->postmaster;
 }
 
 static bool stop_control_says(const struct action *action, enum control_state state)
@@ -111,6 +124,11 @@ static int stop_await_shutdown(struct action *action, struct err *err)
     bool out_of_time = clock_boot_us() - action->begun_us >= action->what.stop_fast_us;
 
     (void)err;
+    if (stop_is_overtaken(action)) {
+        /* The control file is the new server's now, so no crash is known. */
+        action->result.clean = stop->replaced = stop->ended = true;
+        return 0;
+    }
     if (!hurry_turn(&stop->hurry, action->probe->postmaster.pid, action->result.held_by))
         out_of_time = true;
     stop_end_silent_logins(action);
@@ -140,6 +158,7 @@ static int stop_shut_down(struct action *action, struct err *err)
         postmaster_rest_archiver(action->probe->postmaster.pid);
     (void)probe_signal_postmaster(action->probe, SIGINT);
     stop->signaled = true;
+    stop->postmaster = action->probe->postmaster.pid;
     return stop_await_shutdown(action, err);
 }
 
@@ -183,6 +202,12 @@ static int stop_kill(struct action *action, struct err *err)
     return action_later(action, rest_ms < REST_MAX_MS ? (unsigned)rest_ms : REST_MAX_MS, stop_kill);
 }
 
+static bool stop_leaves_files_at_rest(const struct action *action)
+{
+    const struct stop *stop = action->state;
+    return !stop->replaced;
+}
+
 static int stop_read_end(struct action *action, struct err *err)
 {
     const struct stop *stop = action->state;
@@ -205,7 +230,8 @@ static int stop_read_end(struct action *action, struct err *err)
 
 static bool stop_is_asked_for_end(const struct action *action)
 {
-    return action->what.read_end && !(action->what.hands_over && action->result.clean);
+    return action->what.read_end && stop_leaves_files_at_rest(action) &&
+           !(action->what.hands_over && action->result.clean);
 }
 
 static const struct step stop_steps[] = {
@@ -215,7 +241,7 @@ static const struct step stop_steps[] = {
     { "shutting the server down", stop_shut_down, ALWAYS },
     { "ending the server at once", stop_quit, stop_has_processes },
     { "killing what is left of the server", stop_kill, stop_has_processes },
-    { "reading the control file", stop_read_end, ALWAYS },
+    { "reading the control file", stop_read_end, stop_leaves_files_at_rest },
     { "finding the end of the WAL on disk", step_read_end, stop_is_asked_for_end },
 };
 

@@ -4,7 +4,11 @@ import glob
 import os
 import signal
 
+from checks import hold
+from helpers.damaged_wal import WAIT_S, Commits
 from helpers.logs import actions, log_lines
+from helpers.stops import process_of
+from patience import STANDBY_HELD
 from shell import Failure, now_us, run, wait_for
 from trial import scenario
 
@@ -33,6 +37,52 @@ def servers_by_hand(trial):
         trial.writes_again()
         now = cluster.wait_settled(SETTLE_S)
         trial.note(f"{' '.join(words[1:])}: {primary.name} to {now.name} in {trial.load.outage_us(begun_us) // 1000} ms")
+
+
+def begin_held_shutdown(node, *words):
+    """Runs pg_ctl beside the test, with a checkpointer that is suspended. Returns both once raftmgrd has begun its stop."""
+    checkpointer, before = process_of(node, "checkpointer"), actions(node, "stop")
+    node.host.signal(checkpointer, signal.SIGSTOP)
+    command = node.host.start([os.path.join(node.cluster.pg, "pg_ctl"), "-D", node.data, "-l",
+                               node.host.path("log", "by-hand.log"), *words], "pg_ctl.log")
+    wait_for("raftmgrd's stop", lambda: actions(node, "stop") > before, WAIT_S, 0.01)
+    return command, checkpointer
+
+
+@scenario(durability=(), bare="it times the standby's restart", patient=STANDBY_HELD)
+def restart_overtakes_stop(stage, note):
+    """pg_ctl restart has a standby running again before raftmgrd sees the old server end: the next failover is not delayed"""
+    commits = Commits(stage, **STANDBY_HELD.timeouts)
+    cluster, standby = commits.cluster, commits.standby
+    cluster.wait_settled()
+    command, checkpointer = begin_held_shutdown(standby, "restart")
+    standby.daemon.send_signal(signal.SIGSTOP)
+    standby.host.signal(checkpointer, signal.SIGCONT)
+    command.wait(WAIT_S)
+    standby.daemon.send_signal(signal.SIGCONT)
+    wait_for("the standby to stream", lambda: commits.primary.sql(
+        "SELECT 1 FROM pg_stat_replication WHERE sync_state = 'quorum'"), WAIT_S, 0.2)
+    wait_for('"survivable"', lambda: commits.witness.status()["survivable"]["one_more_failure"], 15, 0.2)
+    commits.write()
+    begun_us = commits.primary.host.kill()
+    commits.check(cluster.wait_primary(commits.primary, 15))
+    note(f"the failover took {(now_us() - begun_us) // 1000} ms")
+
+
+@scenario(durability=(), bare="it suspends a process of the standby")
+def held_stop_yields(stage, note):
+    """a standby's shutdown hangs, and strict needs its report: status promises nothing, and the failover ends the wait"""
+    commits = Commits(stage, durability="strict", stall_timeout="6s")    # so long a primary without a successor is awaited
+    cluster, standby = commits.cluster, commits.standby
+    cluster.wait_settled()
+    commits.write()
+    begin_held_shutdown(standby, "stop")
+    wait_for("the stop in status", lambda: "stopping" in commits.witness.status_text(), WAIT_S, 0.1)
+    hold("no failover is promised", not commits.witness.status()["survivable"]["one_more_failure"])
+    begun_us = commits.primary.host.kill()
+    wait_for("the promotion", lambda: standby.in_recovery() is False, 20, 0.1)
+    note(f"the failover took {(now_us() - begun_us) // 1000} ms")
+    commits.check(standby)
 
 
 def interrupt(node, action, begin, number=signal.SIGTERM):

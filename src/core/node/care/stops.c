@@ -6,7 +6,8 @@
 #include "core/node/steps/steps.h"
 
 #define HOST_STOP_FAST_US INT64_C(20000000) /* limit for a fast shutdown: systemd kills everything after 90 s */
-#define RESTART_FAST_US INT64_C(20000000)   /* the same, for a restart that an operator has ordered */
+#define RESTART_FAST_US INT64_C(20000000)   /* the same, for a restart that was ordered */
+#define FAILOVER_FAST_US INT64_C(10000000)  /* and while a failover waits: a restartpoint saves a longer replay */
 
 void node_stop_with_host(struct node_turn *turn)
 {
@@ -71,7 +72,9 @@ void node_hasten_smart_stop(struct node_turn *turn)
     if (!view->pg.stopping || own)
         return;
     turn->plan->forget_directory = false;
-    node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL)->stop_fast_us = STOP_TIMEOUT_US;
+    struct pg_action *stop = node_want(turn, ACT_STOP, STOP_TIMEOUT_US, NULL);
+    stop->planned = stop->clients_wait = node_is_awaited(turn);
+    stop->stop_fast_us = stop->planned ? FAILOVER_FAST_US : STOP_TIMEOUT_US;
     bool by_guard = view->guard_due_us != 0 || node_guard_is_due(view, turn->cluster, turn->now_us);
     node_because(turn, by_guard ? WHY_PRIMARY_NO_LEASE : WHY_STOPPED_BY_HAND, NULL);
 }

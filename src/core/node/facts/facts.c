@@ -73,6 +73,14 @@ bool node_commits_may_wait(const struct cluster *cluster, const struct pg_status
     return pg->conf.sync_count > 0;
 }
 
+bool node_is_awaited(const struct node_turn *turn)
+{
+    const struct cluster *cluster = turn->cluster;
+
+    return cluster->operation.kind == OPERATION_FAILOVER && !cluster_is_at_rest(cluster) &&
+           cluster->primary.node_id != turn->view->node_id;
+}
+
 bool node_closed(const struct node_turn *turn)
 {
     return token_is(turn->view->closed_under, turn->cluster->token) || turn->view->pg.end_hidden;

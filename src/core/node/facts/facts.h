@@ -36,6 +36,8 @@ bool node_promoted_early(const struct node_turn *turn);
  * shutdown would then show commits that the failover may lose (R47).
  */
 bool node_commits_may_wait(const struct cluster *cluster, const struct pg_status *pg);
+/* A failover is open, and may wait for this standby: for its report, or for it to confirm the first commits. */
+bool node_is_awaited(const struct node_turn *turn);
 /* During this failover no session has confirmed the server's settings in time (closed.c). */
 bool node_closed(const struct node_turn *turn);
 /* The data is a copy from a backup, and has not streamed from this primary yet. */

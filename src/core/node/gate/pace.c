@@ -56,6 +56,18 @@ static bool node_order_cancels(const struct node_turn *turn)
     return lasts && reinit_clones(order) && turn->plan->action.kind != ACT_NONE && turn->plan->action.order != 0;
 }
 
+/*
+ * A stop from before the failover may wait a minute for a process that does not end. The next plan stops the server in
+ * a hurry (care/stops.c). A stop that only reads the WAL goes on, and so does that of a host that shuts down.
+ */
+static bool pace_stop_yields(const struct node_turn *turn)
+{
+    const struct node_view *view = turn->view;
+
+    return view->acting == ACT_STOP && view->acted_at_us == 0 && node_is_awaited(turn) &&
+           !token_is(view->acting_token, turn->cluster->token) && node_pg_runs(&view->pg) && !view->host_stops;
+}
+
 void node_pace_action(struct node_turn *turn)
 {
     const struct node_view *view = turn->view;
@@ -71,8 +83,8 @@ void node_pace_action(struct node_turn *turn)
         patient = patient || (view->acting == ACT_SLOTS && view->acting_conf.upstream != 0 &&
                               action->kind != ACT_NONE && action->kind != ACT_SLOTS && view->pg.state == PG_PRIMARY);
         patient = patient || (act_is_errand(view->acting) && action->kind != ACT_NONE);
-        turn->plan->cancel = (((pace_is_urgent(action->kind) || patient) && !same) || node_order_cancels(turn)) &&
-                             !over_stop && !view->acting_cancelled;
+        bool yields = (((pace_is_urgent(action->kind) || patient) && !same) || node_order_cancels(turn)) && !over_stop;
+        turn->plan->cancel = (yields || pace_stop_yields(turn)) && !view->acting_cancelled;
         action->kind = ACT_NONE;
         return;
     }
