@@ -396,6 +396,9 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
                      "its data is more than %d s behind the primary's, so it fails the health checks for reads until "
                      "it has caught up",
                      STALE_AFTER_S);
+    else if (manager->node.staleness.given_up)
+        problems_add(problems, PROBLEM_STANDBY_STALE,
+                     "its replay has held commits up, so it fails the health checks for reads until it has caught up");
     if (manager->stopped_pid != 0)
         problems_add(problems, PROBLEM_STANDBY_PROCESS_STOPPED,
                      "its WAL receiver or startup process (%" PRId32 ") was stopped by a signal or a debugger",

@@ -258,7 +258,11 @@ static void members_add_unseen(const struct status_facts *facts, const struct me
     if (row->unseen_us <= assess_current_us(cluster) ||
         overview_add_lossy_stream(facts, member, cluster->primary.node_id, list))
         return;
-    if (row->catches_up)
+    const struct report *primary = status_fresh(facts, cluster_member(cluster, cluster->primary.node_id));
+    if (primary && problems_name_node(&primary->problems, PROBLEM_REPLAY_HELD_COMMITS, member->node_id)) {
+        if (problems_named(&status_fresh(facts, member)->problems, PROBLEM_STANDBY_PROCESS_STOPPED))
+            overview_add_broken_stream(facts, member, PROBLEM_STANDBY_UNSEEN, "its replay stands still", list);
+    } else if (row->catches_up)
         notes_add(list, PROBLEM_STANDBY_CATCHING_UP,
                   "is catching up with the primary. If its lag does not fall, its link or its disk is too slow");
     else

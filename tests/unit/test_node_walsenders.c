@@ -85,7 +85,86 @@ static void only_a_standby_that_owes_a_reply_is_watched_closely(void)
     CU_ASSERT_FALSE(health_standby_is_silent(&before, &now));
 }
 
+#define QUERY_US INT64_C(500000)
+
+static struct pg_status busy;
+
+static void begin_busy(void)
+{
+    begin();
+    cluster.policy.stall_timeout_ms = 20000;
+    busy = (struct pg_status){ .state = PG_PRIMARY, .conf.sync_count = 1, .walsender_count = 1, .end = { CONFIRMED } };
+    busy.walsenders[0] =
+        (struct walsender_status){ .pid = 7, .streaming = true, .synchronous = true, .replayed = { CONFIRMED } };
+}
+
+/*
+ * The standby flushes all that the primary writes, and replays so much for each query. The oldest waiting commit
+ * changes after so many queries; 0: none waits. Returns after how many milliseconds the standby hangs, or -1.
+ */
+static int64_t hangs_after(int64_t seconds, uint64_t replayed_bytes, int64_t queries_of_commit)
+{
+    struct walsender_status *standby = &busy.walsenders[0];
+
+    for (int64_t query = 1; query * QUERY_US <= seconds * 1000000; query++) {
+        busy.at_us += QUERY_US;
+        standby->flushed.at = busy.end.at += 100000;
+        standby->replayed.at += replayed_bytes;
+        standby->replied_us++;
+        busy.waiting_commit = queries_of_commit ? (uint64_t)(1 + busy.at_us / QUERY_US / queries_of_commit) : 0;
+        node_observe_walsenders(&view, &cluster, &busy, busy.at_us);
+        view.pg = busy;
+        if (node_walsender_hangs(&view, &cluster, standby))
+            return query * QUERY_US / 1000;
+    }
+    return -1;
+}
+
+static void replay_that_holds_commits_is_given_up(void)
+{
+    static const int64_t lives[] = { 1000, 4 }; /* clients may cancel their commits */
+
+    for (size_t i = 0; i < ARRAY_LEN(lives); i++) {
+        begin_busy();
+        CU_ASSERT(hangs_after(3, 0, lives[i]) == -1 && node_find_held_replay(&view));
+        const int64_t rest_ms = hangs_after(60, 0, lives[i]);
+        CU_ASSERT(rest_ms > 10000 && rest_ms <= 15000);
+        CU_ASSERT_FALSE(node_walsender_streams(&view, &cluster, &busy.walsenders[0]));
+        CU_ASSERT(node_walsender_replies(&view, &cluster, &busy.walsenders[0]));
+    }
+    busy.walsenders[0].synchronous = false;
+    CU_ASSERT(hangs_after(1, 0, 0) > 0 && !node_find_held_replay(&view));
+    CU_ASSERT(hangs_after(1, 100, 0) > 0); /* it has yet to catch up */
+    CU_ASSERT_EQUAL(hangs_after(1, busy.end.at - busy.walsenders[0].replayed.at, 0), -1);
+}
+
+static void other_replay_may_stand_still(void)
+{
+    static const struct {
+        uint64_t replayed_bytes;
+        int64_t queries_of_commit;
+        bool synchronous;
+    } rows[] = {
+        { 0, 0, true },     /* no commit waits */
+        { 0, 1, true },     /* each waits only for the flush */
+        { 10, 1000, true }, /* replay is only slow */
+        { 0, 1000, false }, /* a delayed standby */
+    };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        begin_busy();
+        busy.walsenders[0].synchronous = rows[i].synchronous;
+        CU_ASSERT(hangs_after(60, rows[i].replayed_bytes, rows[i].queries_of_commit) == -1);
+        CU_ASSERT_PTR_NULL(node_find_held_replay(&view));
+    }
+    begin_busy();
+    busy.conf.sync_count = 2; /* the commit waits for the flush of another standby */
+    CU_ASSERT_EQUAL(hangs_after(60, 0, 1000), -1);
+}
+
 static const struct unit_test tests[] = {
+    { "replay that holds commits up is given up", replay_that_holds_commits_is_given_up },
+    { "other replay may stand still", other_replay_may_stand_still },
     { "only a standby that owes a reply is watched closely", only_a_standby_that_owes_a_reply_is_watched_closely },
     { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },
     { "a standby hangs in any row", a_standby_hangs_in_any_row },

@@ -19,6 +19,7 @@ static const enum problem_name sought_names[] = {
     PROBLEM_MODULE_OUTDATED,
     PROBLEM_OLD_DATA_INSIDE,
     PROBLEM_RECEIVER_FAILS,
+    PROBLEM_REPLAY_HELD_COMMITS,
     PROBLEM_SLOT_ON_STANDBY,
     PROBLEM_SOURCE_IS_STANDBY,
     PROBLEM_STANDBY_NOT_REWOUND,
@@ -42,8 +43,11 @@ static const enum problem_name sought_names[] = {
     PROBLEM_RESTART_AWAITS_BACKUP,
     PROBLEM_RUNNING_WORK,
 };
-/* No code looks for OTHER or NOTE, and UPSTREAM has a place for each other member instead. */
-_Static_assert((PROBLEM_KINDS - 3) + (MEMBERS_MAX - 1) + ARRAY_LEN(sought_names) <= PROBLEMS_MAX,
+/*
+ * No code looks for OTHER or NOTE, and UPSTREAM has a place for each other member instead. The only problem of SETTINGS
+ * is listed above. ARCHIVE and UNARCHIVED share a place, because only a primary has one and only a standby the other.
+ */
+_Static_assert((PROBLEM_KINDS - 5) + (MEMBERS_MAX - 1) + ARRAY_LEN(sought_names) <= PROBLEMS_MAX,
                "all problems that code looks for must fit into a report");
 
 /* PROBLEM_KIND_LOGIN is none: a failover needs no login. */
@@ -162,6 +166,16 @@ void problems_add_as(struct problems *problems, enum problem_name name, enum pro
     problem_finish(problem);
 }
 
+void problems_add_of(struct problems *problems, enum problem_name name, int32_t node_id, const char *format, ...)
+{
+    struct problem *problem = problems_append(problems, name, problem_row(name)->kind, node_id);
+
+    if (!problem)
+        return;
+    TEXT_PRINT_ARGUMENTS(problem->text, sizeof problem->text, format);
+    problem_finish(problem);
+}
+
 void problems_add_about(struct problems *problems, const struct problems *found, int32_t node_id)
 {
     problems->unlisted += found->unlisted;
@@ -226,6 +240,14 @@ const struct problem *problems_named(const struct problems *problems, enum probl
         if (problems->list[i].name == name)
             return &problems->list[i];
     return NULL;
+}
+
+bool problems_name_node(const struct problems *problems, enum problem_name name, int32_t node_id)
+{
+    for (const struct problem *problem = problems->list; problem < problems->list + problems->count; problem++)
+        if (problem->name == name && problem->node_id == node_id)
+            return true;
+    return false;
 }
 
 const struct problem *problems_find(const struct problems *problems, enum problem_kind kind)

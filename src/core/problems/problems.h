@@ -40,6 +40,9 @@ void problems_advise(struct problems *problems, enum problem_name name, struct a
     PRINTF_LIKE(4, 5);
 /* Appends a problem whose meaning for a failover depends on more than its row. */
 void problems_add_as(struct problems *problems, enum problem_name name, enum problem_kind kind, const char *text);
+/* Appends a problem that concerns this other node. */
+void problems_add_of(struct problems *problems, enum problem_name name, int32_t node_id, const char *format, ...)
+    PRINTF_LIKE(4, 5);
 /* Appends all problems of `found`, which concern this other node. */
 void problems_add_about(struct problems *problems, const struct problems *found, int32_t node_id);
 /* A later release may report a problem whose name this one lacks. Gives each of these a name by its kind. */
@@ -53,6 +56,8 @@ struct advice problem_advice(const struct problem *problem, const char *node_nam
 const struct problem *problems_obstacle(const struct problems *problems);
 /* The first problem with this name; NULL: there is none. */
 const struct problem *problems_named(const struct problems *problems, enum problem_name name);
+/* Whether a problem with this name concerns that node. */
+bool problems_name_node(const struct problems *problems, enum problem_name name, int32_t node_id);
 /* The first problem of this kind; NULL: there is none. */
 const struct problem *problems_find(const struct problems *problems, enum problem_kind kind);
 /* The problem that would keep this member from streaming from that node; NULL: none is known. */

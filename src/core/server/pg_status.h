@@ -83,6 +83,7 @@ struct pg_status {
     int64_t got_on_at_us;    /* hung: when its disk or processors were last busy (pg/status/progress.h); 0: never */
     int64_t worked_at_us;    /* hung: when its checkpointer last advanced; 0: never */
     uint64_t next_xid;       /* PRIMARY: one more than the newest transaction ID that has ended */
+    uint64_t waiting_commit; /* PRIMARY: a number for the oldest commit that waits for a standby; 0: none does */
     bool clients_silent;     /* PRIMARY: no client backend has just been active, and none waits for a standby */
     int64_t stands_since_us; /* hung: since when the postmaster itself has neither answered nor run; 0: it does */
     int64_t committed_at_us; /* PRIMARY: a client has committed after this moment; 0: none was seen to */

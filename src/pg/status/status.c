@@ -524,8 +524,9 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
     status->read_only = answer->read_only && (new_conn ? !answer->has_writers : status->read_only);
     status->full = answer->full;
     status->next_xid = answer->next_xid;
-    status->clients_silent = !answer->client_active && !answer->commit_waits;
-    status->commits_stand = answer->commit_waits && probe->rest.since_us < probe->status_at_us;
+    status->clients_silent = !answer->client_active && answer->waiting_commit == 0;
+    status->waiting_commit = answer->waiting_commit;
+    status->commits_stand = answer->waiting_commit != 0 && probe->rest.since_us < probe->status_at_us;
     status->room = answer->room;
     pg_status_find_system(probe);
     probe->came_to_end = !answer->in_recovery || answer->receiver_streaming;

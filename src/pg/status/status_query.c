@@ -36,7 +36,7 @@
  */
 #define STATUS_BEGIN                                                                                                   \
     "WITH activity AS MATERIALIZED (SELECT pid, usesysid, application_name, backend_type, backend_start, state_change" \
-    ", backend_xmin, client_addr, wait_event_type, wait_event"                                                         \
+    ", backend_xid, xact_start, backend_xmin, client_addr, wait_event_type, wait_event"                                \
     ", backend_type = 'walsender' AND query LIKE 'COPY %' AS copies"                                                   \
     " FROM pg_stat_get_activity(NULL))"                                                                                \
     ", senders AS MATERIALIZED (SELECT * FROM pg_stat_get_wal_senders())"                                              \
@@ -102,14 +102,17 @@
     ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
     " JOIN activity USING (pid) WHERE param1 IS NOT NULL)"
 #define BACKUP_PHASE_CHECKPOINT 1
+/* Tells the oldest commit that waits for a standby from later ones. Without track_activities there is no xact_start. */
+#define STATUS_WAITING                                                                                                 \
+    "CASE WHEN NOT r THEN (SELECT coalesce((extract(epoch FROM min(xact_start)) " US                                   \
+    ", min(backend_xid::text::bigint), min(pid)) FROM activity WHERE wait_event = 'SyncRep') END"
 /* Three columns: only reserved connections are left, a client has just been active, a commit waits for a standby. */
 #define STATUS_CLIENTS                                                                                                 \
     "CASE WHEN NOT r THEN (SELECT count(*) >= current_setting('max_connections')::int"                                 \
     " - current_setting('superuser_reserved_connections')::int"                                                        \
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
     " FROM activity WHERE backend_type = 'client backend') END"                                                        \
-    ", NOT r AND " CLIENT_ACTIVE_SQL("activity",                                                                       \
-                                     "1 s") ", NOT r AND EXISTS (SELECT FROM activity WHERE wait_event = 'SyncRep')"
+    ", NOT r AND " CLIENT_ACTIVE_SQL("activity", "1 s") ", " STATUS_WAITING
 #define STATUS_LOADED "(extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint, current_setting('ssl')::boolean"
 #define STATUS_SUMMARIZER                                                                                              \
     "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
@@ -377,7 +380,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.full = status_query_truth(rows, COLUMN_FULL);
     answer.client_active = status_query_truth(rows, COLUMN_CLIENT_ACTIVE);
-    answer.commit_waits = status_query_truth(rows, COLUMN_COMMIT_WAITS);
+    answer.waiting_commit = status_query_number(rows, COLUMN_COMMIT_WAITS);
     answer.loaded_us = (int64_t)status_query_number(rows, COLUMN_LOADED);
     answer.loaded_s = (answer.loaded_us + 500000) / 1000000;
     answer.ssl = status_query_truth(rows, COLUMN_SSL);

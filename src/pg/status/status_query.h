@@ -64,10 +64,10 @@ struct status_answer {
     uint64_t next_xid; /* behind the newest transaction that has ended */
     bool can_rewind;
     bool has_end_command;
-    bool read_only;    /* primary: by default, for clients */
-    bool has_writers;  /* full query: a role or a database turns that off */
-    bool full;         /* primary: only reserved connections are left */
-    bool commit_waits; /* primary: for a standby */
+    bool read_only;          /* primary: by default, for clients */
+    bool has_writers;        /* full query: a role or a database turns that off */
+    bool full;               /* primary: only reserved connections are left */
+    uint64_t waiting_commit; /* primary: see pg_status */
     bool client_active;
     int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
     int64_t loaded_us; /* the same, not rounded */

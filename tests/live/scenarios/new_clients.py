@@ -4,7 +4,7 @@ import os
 import signal
 
 import named_problems
-from helpers.host_faults import HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, promised, set_parameter
+from helpers.host_faults import HTTP, NO_WRITES, OUTAGE, SHOWN_S, denied, nothing_moves, primary_check, promised, set_parameter
 from helpers.poolers import PORT, PROGRAM, Pooler
 from helpers.sessions import Session, take_connections
 from shell import now_us, stays, wait_for, write_file
@@ -25,6 +25,7 @@ def all_commits_wait(trial):
     cluster, primary, standby = trial.cluster, trial.primary, trial.standbys[0]
     set_parameter(primary, "synchronous_commit = remote_apply")
     standby.sql("SELECT pg_wal_replay_pause()")
+    wait_for("the check", lambda: primary_check(primary) == "503", SHOWN_S, 0.2)    # status says it sooner
     denied(trial, "commits wait", "503", problems=2)
     standby.sql("SELECT pg_wal_replay_resume()")
     set_parameter(primary, "synchronous_commit = on")

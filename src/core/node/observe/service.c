@@ -1,6 +1,7 @@
 /* service.c - finds what keeps a new client from committing on this node. See state/service.h. */
 #include "core/node/facts/listening.h"
 #include "core/node/facts/stall.h"
+#include "core/node/facts/walsenders.h"
 #include "core/node/observe/observe.h"
 #include "core/problems/mentions.h"
 
@@ -206,6 +207,26 @@ static uint32_t service_find_waiting(struct service *service, const struct node_
     return wait ? found : 0;
 }
 
+/* Only some roles or sessions may have chosen remote_apply. While others commit, the primary keeps its clients. */
+static uint32_t service_find_replay(struct service *service, const struct node_view *view,
+                                    const struct cluster *cluster, int64_t now_us)
+{
+    const struct walsender_status *walsender = node_find_held_replay(view);
+    char text[TEXT_SIZE];
+
+    if (!walsender)
+        return service_find_waiting(service, view, cluster);
+    (void)text_print(text, sizeof text,
+                     "commits wait because of remote_apply: replay stands still on %s. Check there for a pause, a "
+                     "query that conflicts, or a disk that hangs",
+                     walsender->name);
+    const int64_t since_us = node_find_reply(view, walsender)->replay.holds_since_us;
+    const bool others_commit = stall_clients_commit(view, cluster, since_us, now_us);
+    service->waits_cut_off = false;
+    return service_find(service, HINDRANCE_REPLAY, text, "") |
+           (others_commit ? 0 : service_find(service, HINDRANCE_WAITING, text, ""));
+}
+
 static uint32_t service_find_stall(struct service *service, const struct node_view *view, const struct cluster *cluster,
                                    int64_t now_us)
 {
@@ -261,7 +282,7 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
         return (pg->stands_since_us != 0 ? found : found & ~LOGINS) | HINDERED(STALL);
     if (!(found & HINDERED(LOGIN)))
         found |= service_find_blocked(service, view);
-    return found | service_find_commit(service, pg) | service_find_waiting(service, view, cluster);
+    return found | service_find_commit(service, pg) | service_find_replay(service, view, cluster, now_us);
 }
 
 /* For so long a primary keeps a finding to itself. Temporary files fill a disk for a moment, and so do clients a

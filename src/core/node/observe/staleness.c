@@ -60,7 +60,9 @@ void staleness_observe(struct node_view *view, const struct cluster *cluster, in
         return;
     }
     const struct lsn end = staleness_find_end(view, cluster, now_us);
-    memory->stale = false;
+    const bool given_up =
+        view->primary && problems_name_node(&view->primary->problems, PROBLEM_REPLAY_HELD_COMMITS, view->node_id);
+    memory->stale = memory->given_up = false;
     if (end.at == 0 || view->pg.state != PG_STANDBY) {
         /* The time without a primary does not count against the standby. */
         if (end.at == 0 && memory->due_us != 0 && !memory->missed)
@@ -78,4 +80,5 @@ void staleness_observe(struct node_view *view, const struct cluster *cluster, in
     else if (late && end.at - reached > FAR_BYTES)
         memory->missed = true;
     memory->stale = memory->missed;
+    memory->given_up = given_up;
 }

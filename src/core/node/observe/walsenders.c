@@ -5,6 +5,9 @@
 #include "core/node/facts/walsenders.h"
 #include "core/node/observe/observe.h"
 
+#define RELEASE_US INT64_C(400000) /* a commit that the standbys have released has run again by then */
+#define REPLAY_NEAR_BYTES (1U << 20)
+
 /* A standby keeps replying while WAL is lost on the way to it, as on a link that drops large packets. */
 static void observe_confirmed(struct walsender_reply *reply, const struct walsender_reply *known,
                               const struct walsender_status *walsender, const struct pg_status *seen)
@@ -19,8 +22,49 @@ static void observe_confirmed(struct walsender_reply *reply, const struct walsen
         reply->stuck_since_us = seen->at_us;
 }
 
+static void observe_waiting_commit(struct waiting_commit *commit, const struct pg_status *seen)
+{
+    uint32_t flushed = 0;
+
+    if (seen->waiting_commit != commit->mark)
+        *commit = (struct waiting_commit){ .mark = seen->waiting_commit, .end = seen->end };
+    for (uint32_t i = 0; i < seen->walsender_count; i++)
+        flushed += seen->walsenders[i].synchronous && seen->walsenders[i].streaming &&
+                   lsn_cmp(seen->walsenders[i].flushed, commit->end) >= 0;
+    if (commit->mark == 0 || flushed == 0 || flushed < seen->conf.sync_count)
+        commit->flushed_at_us = 0;
+    else if (commit->flushed_at_us == 0)
+        commit->flushed_at_us = seen->at_us;
+}
+
+/* The time goes on from one waiting commit to the next, because clients may cancel theirs after a timeout. */
+static struct replay_watch observe_replay(const struct node_view *view, const struct cluster *cluster,
+                                          const struct walsender_status *walsender, int64_t at_us)
+{
+    const struct waiting_commit *commit = &view->waiting_commit;
+    const struct walsender_reply *known = node_find_reply(view, walsender);
+    struct replay_watch watch = known ? known->replay : (struct replay_watch){ 0 };
+
+    if (!known || lsn_cmp(walsender->replayed, watch.replayed) != 0) {
+        /* A busy standby is never level, but it reaches what it had flushed a moment ago. */
+        const bool lags = known && walsender->replayed.at + REPLAY_NEAR_BYTES < known->flushed.at;
+        return (struct replay_watch){ .replayed = walsender->replayed,
+                                      .given_up_at_us = lags ? watch.given_up_at_us : 0 };
+    }
+    if (!walsender->synchronous || commit->flushed_at_us == 0 || at_us - commit->flushed_at_us < RELEASE_US ||
+        lsn_cmp(walsender->flushed, commit->end) < 0 || lsn_cmp(walsender->replayed, commit->end) >= 0)
+        return watch;
+    watch.held_at_us = at_us;
+    if (watch.holds_since_us == 0)
+        watch.holds_since_us = at_us;
+    if (watch.given_up_at_us == 0 && at_us - watch.holds_since_us >= node_replay_patience_us(cluster))
+        watch.given_up_at_us = at_us;
+    return watch;
+}
+
 /* A walsender changes its row when the synchronous standbys change, so it is found by its process. */
-static void observe_replies(struct node_view *view, const struct pg_status *seen, int64_t now_us)
+static void observe_replies(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
+                            int64_t now_us)
 {
     struct walsender_reply replies[MEMBERS_MAX] = { 0 };
 
@@ -34,6 +78,7 @@ static void observe_replies(struct node_view *view, const struct pg_status *seen
             *reply =
                 (struct walsender_reply){ .pid = walsender->pid, .replied_us = walsender->replied_us, .at_us = now_us };
         observe_confirmed(reply, known, walsender, seen);
+        reply->replay = observe_replay(view, cluster, walsender, seen->at_us);
         if (reply->owed_since_us == 0 && lsn_cmp(walsender->flushed, seen->end) < 0) {
             reply->owed_since_us = seen->at_us;
             reply->owed = seen->end;
@@ -69,7 +114,8 @@ static void observe_foreign(struct node_view *view, const struct cluster *cluste
 void node_observe_walsenders(struct node_view *view, const struct cluster *cluster, const struct pg_status *seen,
                              int64_t now_us)
 {
-    observe_replies(view, seen, now_us);
+    observe_waiting_commit(&view->waiting_commit, seen);
+    observe_replies(view, cluster, seen, now_us);
     if (seen->module.refused.pid != 0) {
         view->foreign_last = seen->module.refused;
         view->foreign_last_us = seen->at_us;

@@ -1,5 +1,6 @@
 /* service.c - lists a node's hindrances as problems. See state/service.h. */
 #include "base/shell.h"
+#include "core/node/facts/walsenders.h"
 #include "core/node/report/report.h"
 
 /* Returns the standby that a switchover must name, because none is chosen automatically. NULL: it needs no name. */
@@ -19,12 +20,32 @@ static const struct member *service_find_manual_target(const struct node_view *v
     return target;
 }
 
+/* The standby learns by this problem that it must give up its readers (observe/staleness.c). */
+static void service_list_replays(const struct node_view *view, const struct cluster *cluster, struct problems *problems)
+{
+    const struct pg_status *pg = &view->pg;
+
+    for (const struct walsender_status *walsender = pg->walsenders; walsender < pg->walsenders + pg->walsender_count;
+         walsender++) {
+        const struct walsender_reply *reply = node_find_reply(view, walsender);
+        const struct member *member = cluster_member_by_name(cluster, walsender->name);
+        if (reply && member && reply->replay.given_up_at_us != 0)
+            problems_add_of(problems, PROBLEM_REPLAY_HELD_COMMITS, member->node_id,
+                            "replay on %s has stood still while commits waited for it, so that standby counts as lost "
+                            "until it has caught up. Check there for a pause, a query that conflicts, or a disk that "
+                            "hangs",
+                            member->name);
+    }
+}
+
 void service_list_problems(const struct node_view *view, const struct cluster *cluster, struct problems *problems)
 {
     uint32_t shown = view->service.report.hindered;
 
     if (shown & HINDERED(LOGIN))
         shown &= ~HINDERED(OWN_LOGIN);
+    if (shown & HINDERED(WAITING))
+        shown &= ~HINDERED(REPLAY);
     if (shown & HINDERED(DISK))
         shown &= ~(HINDERED(SESSION) | HINDERED(COMMIT) | HINDERED(TABLESPACE) | HINDERED(OWN_FILES));
     if (shown & (HINDERED(NETWORK) | HINDERED(SESSION) | HINDERED(RULES)))
@@ -42,6 +63,7 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
                                                                               : row->problem,
                         kind, view->service.findings[i].text);
     }
+    service_list_replays(view, cluster, problems);
     if (view->pg.state == PG_PRIMARY && view->service.behind)
         problems_add(problems, PROBLEM_COMMITS_SLOW,
                      "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "

@@ -2,6 +2,7 @@
 #include "core/node/report/waiting.h"
 
 #include "core/node/facts/stall.h"
+#include "core/node/facts/walsenders.h"
 
 #define RECENT_COMMIT_US INT64_C(5000000)
 
@@ -25,6 +26,7 @@ static enum wait_kind waiting_find_row(const struct cluster *cluster, enum hindr
     case HINDRANCE_LOGIN:
         return WAIT_NO_LOGIN;
     case HINDRANCE_WAITING:
+    case HINDRANCE_REPLAY:
         if (sync_set_is_inherited(cluster))
             return WAIT_STANDBY_REQUIRED;
         return cluster->policy.durability == DURABILITY_STRICT ? WAIT_STRICT : WAIT_UNCONFIRMED;
@@ -42,6 +44,7 @@ static enum wait_kind waiting_find_row(const struct cluster *cluster, enum hindr
 static struct wait waiting_find_hindered(const struct node_view *view, const struct cluster *cluster, int64_t now_us)
 {
     uint32_t hindered = view->service.report.hindered & ~view->service.report.spared;
+    const struct walsender_status *held = node_find_held_replay(view);
 
     if (hindered & HINDERED(STALL))
         return stall_find_wait(view, cluster, now_us);
@@ -53,7 +56,9 @@ static struct wait waiting_find_hindered(const struct node_view *view, const str
         if ((view->service.held & hindrances_with_harm(HARM_SOME)) >> i & 1 && kind == WAIT_HOST_FAULT &&
             !stall_clients_commit(view, cluster, 0, now_us))
             return (struct wait){ .kind = WAIT_LESSER_FAULT };
-        if (since_us < view->stall.committed_at_us)
+        if (held && (i == HINDRANCE_WAITING || i == HINDRANCE_REPLAY))
+            since_us = node_find_reply(view, held)->replay.holds_since_us;
+        else if (since_us < view->stall.committed_at_us)
             since_us = view->stall.committed_at_us;
         struct wait wait = wait_since(kind, &cluster->policy, since_us);
         if (wait.until_us == 0 || now_us < wait.until_us)

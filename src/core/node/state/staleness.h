@@ -17,6 +17,7 @@ struct staleness {
     int64_t due_us; /* when the standby should have the mark; 0: this daemon has set none yet */
     bool missed;    /* it has missed a mark, and has not caught up since */
     bool stale;     /* and a primary is known to serve now */
+    bool given_up;  /* commits with remote_apply stop waiting for its replay, so readers would miss their own writes */
 };
 
 #endif

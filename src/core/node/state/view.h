@@ -164,6 +164,7 @@ struct node_view {
     struct source_memory source;
     struct logical_memory logical;
     struct walsender_reply replies[MEMBERS_MAX];
+    struct waiting_commit waiting_commit;
     bool keeps_wal;    /* the last start or ACT_SLOTS has told the server to remove no WAL */
     bool slots_failed; /* the last ACT_SLOTS has failed */
 
