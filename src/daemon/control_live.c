@@ -74,16 +74,29 @@ static int control_found(void *ctx, const struct source_link *link, struct err *
     return failed;
 }
 
+/* The next start sets the copied state aside, and rmctl then repeats its request. */
+static void control_leave_copy(struct daemon *daemon)
+{
+    struct err err = { 0 };
+
+    daemon->joins_anew = state_aside_ask(daemon->settings.state_directory, true, &err) == 0;
+    if (!daemon->joins_anew)
+        join_refuse(&daemon->join, err.text);
+    daemon_wake(daemon);
+}
+
 /* The setting join may be empty, or name hosts that were lost. */
 static void control_join(void *ctx, const char *inviter, bool force)
 {
     struct daemon *daemon = ctx;
     struct settings *settings = &daemon->settings;
 
+    if (daemon->is_copy && force)
+        control_leave_copy(daemon);
     addresses_append(inviter, settings->join, sizeof settings->join);
     addresses_append_others(&daemon->addresses, daemon->identity.epoch, daemon->identity.raft_id,
                             settings->peer_advertise, settings->join, sizeof settings->join);
-    if (!settings->join[0] || (daemon->identity.removed && !force))
+    if (!settings->join[0] || daemon->is_copy || (daemon->identity.removed && !force))
         return;
     if (inviter[0])
         (void)text_copy(daemon->join.leader, sizeof daemon->join.leader, inviter);

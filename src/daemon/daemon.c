@@ -545,14 +545,18 @@ int daemon_open(struct daemon *daemon, struct err *err)
     daemon->sharer = (struct sharer){
         .pg = daemon->pg, .settings = &daemon->settings, .manager = daemon->manager, .crank = &daemon->crank
     };
-    if (!failed && daemon->identity.raft_id != 0)
+    char copied[TEXT_SIZE];
+    daemon->is_copy = !failed && identity_keeper_finds_copy(settings, copied);
+    if (!failed && daemon->identity.raft_id != 0 && !daemon->is_copy)
         failed = daemon_become_member(daemon, err);
     if (!failed)
         failed = control_socket_open(&daemon->control_socket, &daemon->loop, &daemon->control, false, err);
     if (failed)
         return failed;
     open_for_readers(daemon);
-    if (daemon->identity.raft_id == 0 && settings->join[0])
+    if (daemon->is_copy)
+        join_refuse(&daemon->join, copied);
+    else if (daemon->identity.raft_id == 0 && settings->join[0])
         join_start(&daemon->join, false);
     else if (daemon->identity.raft_id == 0)
         join_explain_lost_state(&daemon->join, daemon->addresses.count > 0);

@@ -86,6 +86,7 @@ struct daemon {
     int64_t begun_us;       /* time of this start */
     bool again;             /* the daemon executes itself again at its end (restart.h) */
     bool planned;           /* it does so although nothing has failed */
+    bool is_copy;           /* its state is another member's, so it stays out until `register --force` */
     bool joins_anew;        /* it starts again after this turn, for `register --force` */
     struct control control;
     struct control_socket *control_socket;

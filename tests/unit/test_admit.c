@@ -100,13 +100,35 @@ static void a_second_daemon_is_known_while_the_first_reports(void)
         const struct peer_report heard = { .report = &report, .age_us = rows[i].age_us };
         report.hello = rows[i].hello;
         report.leaving = rows[i].leaving;
-        CU_ASSERT_EQUAL(admit_is_second_daemon(&cluster, member, &heard, member->start_no + rows[i].starts_later),
-                        rows[i].second);
+        CU_ASSERT_EQUAL(
+            admit_is_second_daemon(&cluster, member, &heard, member->start_no + rows[i].starts_later, member->address),
+            rows[i].second);
     }
-    CU_ASSERT_FALSE(admit_is_second_daemon(&cluster, member, &(struct peer_report){ 0 }, member->start_no + 1));
+    CU_ASSERT_FALSE(admit_is_second_daemon(&cluster, member, &(struct peer_report){ 0 }, member->start_no + 1, ""));
+    report.hello = true;
+    CU_ASSERT(admit_is_second_daemon(&cluster, member, &(struct peer_report){ .report = &report }, member->start_no,
+                                     "copy:7654"));
+}
+
+static void a_copy_stays_one_while_the_member_is_away(void)
+{
+    const int64_t second_us = 1000000;
+    const int64_t begun_us = 100 * second_us;
+    struct admit_copy copy = { 0 };
+    struct admit_copy moved = { 0 };
+
+    for (int64_t at_us = begun_us; at_us <= begun_us + 3 * second_us; at_us += second_us) {
+        CU_ASSERT(admit_observe_copy(&copy, true, at_us, at_us));
+        CU_ASSERT(admit_observe_copy(&moved, true, begun_us + 1, at_us)); /* only one report has come late */
+    }
+    CU_ASSERT_FALSE(admit_observe_copy(&moved, false, begun_us + 1, begun_us + 4 * second_us));
+    for (int64_t at_us = begun_us + 4 * second_us; at_us <= 2 * begun_us; at_us += second_us)
+        CU_ASSERT(admit_observe_copy(&copy, false, begun_us, at_us));
+    CU_ASSERT_FALSE(admit_observe_copy(&copy, false, begun_us, 2 * begun_us + ADMIT_COPY_GONE_US));
 }
 
 static const struct unit_test tests[] = {
+    { "a copy stays one while the member is away", a_copy_stays_one_while_the_member_is_away },
     { "of two epochs one gives way", of_two_epochs_one_gives_way },
     { "an unknown member sends messages before it may stream", an_unknown_member_sends_messages_before_it_may_stream },
     { "a node id and an address have one owner", a_node_id_and_an_address_have_one_owner },

@@ -4,6 +4,8 @@
 #include "core/assess/writer.h"
 #include "core/epoch.h"
 
+#define COPY_PROOF_US INT64_C(2000000) /* the last reports of a daemon that has ended may arrive late */
+
 static bool admit_is_server(const struct raft_status *raft, uint64_t raft_id)
 {
     for (uint32_t i = 0; i < raft->server_count; i++)
@@ -43,11 +45,23 @@ struct admit_answer admit_peer(const struct cluster *cluster, const struct raft_
 }
 
 bool admit_is_second_daemon(const struct cluster *cluster, const struct member *member, const struct peer_report *heard,
-                            uint64_t start_no)
+                            uint64_t start_no, const char *address)
 {
     const struct report *report = assess_current(cluster, member, heard);
 
-    return report && report->hello && !report->leaving && start_no != report->start_no;
+    /* A copy counts its starts on from the same number as the original. */
+    return report && report->hello && !report->leaving &&
+           (start_no != report->start_no || strcmp(address, member->address) != 0);
+}
+
+bool admit_observe_copy(struct admit_copy *copy, bool is_second, int64_t heard_at_us, int64_t now_us)
+{
+    if (copy->last_us == 0 || now_us - copy->last_us >= ADMIT_COPY_GONE_US)
+        *copy = (struct admit_copy){ .since_us = now_us };
+    copy->is_proved = copy->is_proved || (is_second && heard_at_us - copy->since_us >= COPY_PROOF_US);
+    if (is_second || copy->is_proved)
+        copy->last_us = now_us;
+    return is_second || copy->is_proved;
 }
 
 /* Two daemons with one node id would replace each other again and again. */

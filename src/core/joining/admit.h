@@ -87,8 +87,23 @@ struct admit_entry {
 struct admit_entry admit_join(const struct admit_desk *desk, const struct command_join *wanted,
                               struct admit_asker asker, int64_t now_us);
 
-/* The member's agreed daemon is still reporting, so a caller on another host with this start is not its successor. */
+/* The member's agreed daemon is still reporting, so a caller on another host, with this start and this
+ * advertised address, is not its successor. */
 bool admit_is_second_daemon(const struct cluster *cluster, const struct member *member, const struct peer_report *heard,
-                            uint64_t start_no);
+                            uint64_t start_no, const char *address);
+
+#define ADMIT_COPY_GONE_US INT64_C(5000000) /* a daemon that is refused calls again each second */
+
+/* What a member remembers of one daemon that it has refused as a second one. */
+struct admit_copy {
+    int64_t since_us, last_us; /* the first and the last refusal */
+    bool is_proved;            /* the member has reported long after the first, so it has not just moved */
+};
+
+/*
+ * That daemon calls again, and the member's last report has arrived at heard_at_us. Returns whether it is refused. One
+ * that has run beside the member stays a copy while the member is away, for as long as it keeps calling.
+ */
+bool admit_observe_copy(struct admit_copy *copy, bool is_second, int64_t heard_at_us, int64_t now_us);
 
 #endif

@@ -7,15 +7,25 @@
 #ifndef RAFTMGR_DAEMON_MEMBERSHIP_COPIES_H
 #define RAFTMGR_DAEMON_MEMBERSHIP_COPIES_H
 
+#include "core/joining/admit.h"
 #include "member/manager.h"
 #include "net/net.h"
 
-struct copies {
-    uint64_t raft_id;          /* of the last caller that was refused; 0: none */
-    int64_t since_us, last_us; /* the first and the last of these refusals */
+/* One start of a daemon on one host. */
+struct refused_copy {
+    uint64_t raft_id;
+    uint64_t start_no;
+    char host[NET_HOST_MAX];
+    char original[NET_HOST_MAX]; /* the member's host */
+    struct admit_copy calls;
 };
 
-/* Returns false, with the reason, if another host is working as this member. */
+struct copies {
+    struct refused_copy list[MEMBERS_MAX];
+    int64_t told_at_us; /* when a copy that status names has last called; 0: none is named */
+};
+
+/* Returns false, with the reason, if another host is working as this member, or has been beside the caller. */
 bool copies_admit(struct copies *copies, struct manager *manager, const struct net_hello *hello, int64_t now_us,
                   char *ret_reason, size_t size);
 /* Ends the problem once the copy has stopped calling. */

@@ -81,14 +81,17 @@ static void identity_keeper_correct(struct settings *settings, const struct memb
     (void)text_copy(settings->node_name, sizeof settings->node_name, self->name);
 }
 
-/* Returns whether these are the settings of a new host that was made from this member's image. */
-static bool identity_keeper_is_new_host(const struct settings *settings, const struct cluster *cluster,
-                                        const struct member *self)
+bool identity_keeper_finds_copy(const struct settings *settings, char ret_problem[TEXT_SIZE])
 {
-    for (uint32_t i = 0; i < cluster->member_count; i++)
-        if (strcmp(cluster->members[i].address, settings->peer_advertise) == 0)
-            return false;
-    return settings->node_id != self->node_id;
+    char name[NAME_SIZE];
+
+    if (!identity_file_is_foreign(settings, name))
+        return false;
+    (void)text_print(ret_problem, TEXT_SIZE,
+                     "an admission of its own, because its state directory is that of %s. If this host is a copy, run "
+                     "\"rmctl %s register --force\". Otherwise correct node_id in raftmgr.conf",
+                     name, settings->node_kind == NODE_WITNESS ? "witness" : "standby");
+    return true;
 }
 
 void identity_keeper_begin(void)
@@ -116,14 +119,13 @@ bool identity_keeper_turn(const struct identity *identity, struct manager *manag
     static struct settings agreed; /* too large for the stack */
     static uint64_t recorded_raft_id;
     static int64_t next_at_us;
-    const bool replaces_other = identity_file_end_lookups();
     struct err err = { 0 };
 
+    identity_file_end_lookups();
     if (as_written || recorded_raft_id == identity->raft_id || now_us < next_at_us)
         return false;
     const struct member *self = cluster_member_by_raft(manager_known_cluster(manager), identity->raft_id);
-    if (!self || (replaces_other && identity->settings->node_id != self->node_id) ||
-        identity_keeper_is_new_host(identity->settings, manager_known_cluster(manager), self))
+    if (!self)
         return false;
     agreed = *identity->settings;
     identity_keeper_correct(&agreed, self);

@@ -14,6 +14,12 @@
 /* Names the settings of this raftmgr.conf that are overridden, in the log and in status. */
 void identity_keeper_report(const char *config_path, struct manager *manager);
 
+/*
+ * Returns whether this host has another member's state directory, as one that was made from its image, and says what it
+ * waits for. Its daemon must not speak with that identity: the others would take it for the member at a new address.
+ */
+bool identity_keeper_finds_copy(const struct settings *settings, char ret_problem[TEXT_SIZE]);
+
 /* Call it in each turn, before the member acts. It writes the record once the log knows this member. Returns true if
  * the daemon runs with another identity than the log's, and has to start again. */
 bool identity_keeper_turn(const struct identity *identity, struct manager *manager, int64_t now_us);

@@ -90,10 +90,20 @@ static bool identity_file_is_copy(const struct buf *record, const struct setting
     return record_is_copy;
 }
 
-bool identity_file_end_lookups(void)
+void identity_file_end_lookups(void)
 {
     finding_is_final = true;
-    return record_is_copy;
+}
+
+bool identity_file_is_foreign(const struct settings *settings, char *ret_name)
+{
+    char written[SETTING_TEXT_SIZE];
+    char kept[SETTING_TEXT_SIZE];
+    AUTO(buf) record = { 0 };
+
+    return identity_file_read(settings->state_directory, &record) &&
+           identity_file_differs(&record, settings, "node_id", written, kept) &&
+           state_file_text(&record, "node_name", ret_name, NAME_SIZE);
 }
 
 void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx)

@@ -23,9 +23,13 @@ typedef void identity_file_ignored_fn(void *ctx, const char *name, const char *w
  * this user changes nothing. `ignored` may be NULL. */
 void identity_file_apply(struct settings *settings, identity_file_ignored_fn *ignored, void *ctx);
 
-/* Returns whether the record was found to come from another member's host. Later calls of identity_file_apply() keep
- * this finding and look up no name, so that a reload never waits for the name service. */
-bool identity_file_end_lookups(void);
+/* Later calls of identity_file_apply() keep its last finding and look up no name, so that a reload never waits for the
+ * name service. */
+void identity_file_end_lookups(void);
+
+/* Call it after identity_file_apply(). Returns whether the state directory is a copy of another member's, and names
+ * that member in NAME_SIZE bytes. */
+bool identity_file_is_foreign(const struct settings *settings, char *ret_name);
 
 /* Records these settings for this member, durably. Returns 1 if that has changed the file, 0 if not, or an error. */
 int identity_file_write(const struct settings *settings, uint64_t cluster_id, uint64_t raft_id, struct err *err);

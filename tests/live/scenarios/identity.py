@@ -7,11 +7,12 @@ import named_problems
 from checks import expect, hold, refused
 from helpers.damaged_wal import WAIT_S, Commits
 from helpers.logs import daemon_log
-from shell import run, wait_for
+from shell import run, stays, wait_for
 from trial import scenario, variant
 from wal import is_well, switch_to
 
 BARE = "it rewrites raftmgr.conf"
+BESIDE_S = 5    # a copy has called all members by then
 
 
 def restart_daemons(cluster, before_start=lambda node: None):
@@ -165,6 +166,38 @@ def replacement_from_image(stage, _note, recorded=True):
     hold("the primary was left alone", primary.postmaster() == postmaster)
     wait_for("its new record", lambda: node.host.count_in(f"node_id {node.number}", "state", "identity"), WAIT_S)
     is_well(primary)
+
+
+@variant("clone-spares-primary", "also if it has kept the primary's node_id, at an address of its own", {"same_id": True})
+@scenario(durability=(), bare=BARE, root=True)
+def image_spares_primary(stage, _note, same_id=False):
+    """the lost standby's host boots from the primary's image, and the primary reboots: it serves again at its address"""
+    commits = Commits(stage)
+    cluster, primary, node, witness = commits.cluster, commits.primary, commits.standby, commits.witness
+    commits.write()
+    node.host.kill()
+    wait_for("commits without the standby", lambda: primary.sql("INSERT INTO public.held VALUES (1)") is not None, WAIT_S)
+    run(["rm", "-r", node.host.path("state"), node.data])
+    wait_for("a copy", lambda: run(["cp", "-aT", primary.host.path("state"), node.host.path("state")]), WAIT_S)
+    put_lines(node, **({"node_id": primary.number, "node_name": primary.name} if same_id else {}))
+    node.boot()
+    cluster.wait_control(node)
+    stays("the primary", lambda: primary.in_recovery() is False, BESIDE_S, 0.5)
+    primary.host.kill()
+    stays("the primary's address", lambda: primary.peer in str(witness.status()["members"]), BESIDE_S, 0.5)
+    primary.boot()
+    commits.check(cluster.wait_primary(deadline_s=WAIT_S))
+    if same_id:
+        named_problems.wait(witness, "member_duplicated", quotes=[node.host.address])
+        return
+    expect(node.status_text(), f"its state directory is that of {primary.name}")
+    refused(node, ["standby", "register"], "--force", timeout_s=WAIT_S)
+    node.stop_daemon()
+    cluster.clone(node, primary, "--fast-checkpoint", "--force")
+    node.start_daemon()
+    cluster.wait_control(node)
+    node.rmctl("standby", "register", "--force", timeout_s=WAIT_S)
+    commits.check_whole()
 
 
 @scenario(durability=(), bare=BARE)
