@@ -69,6 +69,11 @@ bool process_look(pid_t pid, struct process *ret_process)
     return true;
 }
 
+int64_t process_started_us(const struct process *process)
+{
+    return (int64_t)process->started * 1000000 / sysconf(_SC_CLK_TCK);
+}
+
 int process_open(pid_t pid, uint64_t started)
 {
     struct process found;

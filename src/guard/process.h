@@ -28,6 +28,9 @@ bool process_look(pid_t pid, struct process *ret_process);
  */
 bool process_is_between_programs(pid_t pid);
 
+/* Its start by CLOCK_BOOTTIME. */
+int64_t process_started_us(const struct process *process);
+
 /* A pidfd, close-on-exec, of exactly this process; -1 when it is gone. The descriptor is the caller's. */
 int process_open(pid_t pid, uint64_t started);
 

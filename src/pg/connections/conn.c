@@ -10,6 +10,7 @@
 #include <poll.h>
 #include <stdlib.h>
 
+#include "base/clock.h"
 #include "core/server/instance.h"
 #include "core/trust/password.h"
 #include "pg/connections/clear_password.h"
@@ -267,9 +268,9 @@ static void conn_continue_connecting(struct conn *conn)
     if (status == PGRES_POLLING_OK) {
         (void)PQsetErrorVerbosity(conn->pq, PQERRORS_DEFAULT);
         if (PQsetnonblocking(conn->pq, 1) == 0 && conn_poll_for(conn, UV_READABLE))
-            conn_follow_verdict(conn, conn->target.own
-                                          ? own_server_judge_login(conn->target.own, PQbackendPID(conn->pq))
-                                          : OWN_SERVER_UNKNOWN);
+            conn_follow_verdict(
+                conn, conn->target.own ? own_server_judge_login(conn->target.own, &conn->trial, PQbackendPID(conn->pq))
+                                       : OWN_SERVER_UNKNOWN);
         else
             conn_lost(conn);
     } else if (status == PGRES_POLLING_FAILED && conn_may_use_walsender(conn)) {
@@ -445,6 +446,7 @@ struct conn *conn_open(struct pool *pool, const struct conn_target *target, int6
     if (timeout_ms < pool->login_ms)
         timeout_ms = pool->login_ms;
     conn->attempt_ms = timeout_ms;
+    conn->trial.opened_us = clock_boot_us();
     if (!conn_start(conn, target)) {
         conn->state = CONN_LOST;
         timeout_ms = MORE_MS;

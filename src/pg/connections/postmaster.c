@@ -231,11 +231,6 @@ int postmaster_count_children(pid_t postmaster)
     return postmaster_find_children(postmaster, NULL, 0).count;
 }
 
-static int64_t postmaster_started_us(const struct process *process)
-{
-    return (int64_t)process->started * 1000000 / sysconf(_SC_CLK_TCK);
-}
-
 void postmaster_list_young_sessions(pid_t postmaster, int64_t since_us, struct buf *ret_list)
 {
     AUTO(buf) children = { .max = CHILDREN_BYTES_MAX };
@@ -246,11 +241,11 @@ void postmaster_list_young_sessions(pid_t postmaster, int64_t since_us, struct b
     (void)postmaster_search(postmaster, &search);
     for (size_t at = 0; at < children.length; at += sizeof pid) {
         memcpy(&pid, children.bytes + at, sizeof pid);
-        if (!process_look(pid, &process) || postmaster_started_us(&process) < since_us)
+        if (!process_look(pid, &process) || process_started_us(&process) < since_us)
             continue;
         /* In this order, because a process gets its title only once. */
         if (postmaster_child_is(pid, postmaster_title_is_none) || postmaster_child_is(pid, postmaster_title_is_session))
-            buf_put(ret_list, &(struct young_session){ pid, postmaster_started_us(&process) },
+            buf_put(ret_list, &(struct young_session){ pid, process_started_us(&process) },
                     sizeof(struct young_session));
     }
 }
@@ -302,7 +297,7 @@ bool postmaster_receiver_is_proved(pid_t postmaster, int64_t now_us)
     if (pid == 0 || !process_look(pid, &receiver))
         return false;
     return postmaster_child_is(pid, postmaster_title_is_streaming_receiver) ||
-           now_us - postmaster_started_us(&receiver) >= RECEIVER_CONNECTS_US;
+           now_us - process_started_us(&receiver) >= RECEIVER_CONNECTS_US;
 }
 
 void postmaster_end_child(pid_t postmaster, pid_t child)
