@@ -37,6 +37,7 @@ static struct {
     bool runs;
     int ends[2];
     _Atomic size_t waiting_bytes;
+    _Atomic pid_t thread;
 } relay;
 
 static int log_reopen(int fd, int flags)
@@ -125,16 +126,26 @@ static bool log_write_batch(void *argument)
     return log_append(batch->fd, batch->lines, (size_t)batch->length);
 }
 
+/* Waits for lines, and writes them. False: the pipe has failed. */
+static bool log_relay_batch(struct log_batch *batch)
+{
+    batch->length = read(relay.ends[0], batch->lines, sizeof batch->lines);
+    if (batch->length <= 0)
+        return false;
+    batch->fd = target;
+    (void)disk_child_run(&(struct disk_child){ .work = log_write_batch, .argument = batch, .kept_fd = batch->fd });
+    relay.waiting_bytes -= (size_t)batch->length;
+    return true;
+}
+
 static void log_relay_lines(void *unused)
 {
     static struct log_batch batch;
 
     (void)unused;
-    while ((batch.length = read(relay.ends[0], batch.lines, sizeof batch.lines)) > 0) {
-        batch.fd = target;
-        (void)disk_child_run(&(struct disk_child){ .work = log_write_batch, .argument = &batch, .kept_fd = batch.fd });
-        relay.waiting_bytes -= (size_t)batch.length;
-    }
+    relay.thread = gettid();
+    while (log_relay_batch(&batch))
+        continue;
 }
 
 void log_begin_relay(bool (*start_thread)(void (*run)(void *argument), void *argument))
@@ -144,6 +155,14 @@ void log_begin_relay(bool (*start_thread)(void (*run)(void *argument), void *arg
 
 void log_flush(void)
 {
+    static struct log_batch last; /* a child may still be writing the batch that the signal has interrupted */
+    struct pollfd lines = { .fd = relay.ends[0], .events = POLLIN };
+
+    if (relay.thread == gettid()) {
+        while (poll(&lines, 1, 0) == 1 && log_relay_batch(&last))
+            continue;
+        return;
+    }
     for (int i = 0; i < FLUSH_MS && relay.waiting_bytes > 0; i++)
         (void)poll(NULL, 0, 1);
 }

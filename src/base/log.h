@@ -21,7 +21,8 @@ int log_set_file(const char *path);
 
 /* From now on another thread writes the lines for a file, so that no disk holds this one up. */
 void log_begin_relay(bool (*start_thread)(void (*run)(void *argument), void *argument));
-/* Waits for that thread, for a second at most. Call it before the process ends, or executes a program. */
+/* Waits for that thread, for a second at most. Call it before the process ends, or executes a program. In a signal
+ * handler of that thread, it writes the lines itself. */
 void log_flush(void);
 
 /* Writes "2026-01-31 12:34:56.789+00 info name " and the formatted pairs. */

@@ -73,8 +73,10 @@ static bool crash_begin_record(void)
         crash_set_deadline();
         return true;
     }
-    while (other != gettid())
-        (void)poll(NULL, 0, -1);
+    while (other != gettid()) {
+        log_flush(); /* this may be the thread that takes the record to the file */
+        (void)poll(NULL, 0, 1);
+    }
     return false;
 }
 

@@ -1,11 +1,13 @@
 """A daemon that cannot start, or that has crashed, does not say so only in its log."""
 
+import ctypes
 import os
 import re
 import signal
 
 import named_problems
 from checks import expect, hold
+from helpers.logs import daemon_log
 from helpers.monitoring import as_agent
 from shell import run, stays, wait_for
 from trial import scenario
@@ -91,4 +93,22 @@ def crash_noted(trial):
     os.utime(backtrace, (crashed - 86401,) * 2)
     start()
     named_problems.wait_gone(trial.primary, "daemon_crashed", node)
+    trial.no_failover()
+
+
+@scenario(root=True, fresh=True)
+def log_thread_crashes(trial):
+    """the thread that writes the log file crashes: the log has the record all the same"""
+    node = trial.cluster.witnesses[0]
+    tasks = f"/proc/{node.daemon.pid}/task"
+
+    def reads_pipe(thread):
+        with open(f"{tasks}/{thread}/wchan", encoding="ascii") as file:
+            return "pipe_read" in file.read()
+
+    thread = wait_for("the thread of the log", lambda: next(filter(reads_pipe, os.listdir(tasks)), None), END_S)
+    ctypes.CDLL(None).tgkill(node.daemon.pid, int(thread), signal.SIGSEGV)
+    node.daemon.wait(END_S)
+    expect(daemon_log(node), "daemon.crashed", f"daemon.frame thread={thread}")
+    node.start_daemon()
     trial.no_failover()
