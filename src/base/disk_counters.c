@@ -96,9 +96,16 @@ static bool disk_counters_count(enum disk_proof proof, const struct disk_counter
     return proof != DISK_PROOF_FAILED && counters->writes > 0;
 }
 
+/* A flush without data counts as a write, so the sectors decide. */
+bool disk_counters_show_no_write(enum disk_proof proof, const struct disk_counters *before,
+                                 const struct disk_counters *after)
+{
+    return disk_counters_are_comparable(before, after) && disk_counters_count(proof, before) &&
+           disk_counters_count(proof, after) && after->sectors == before->sectors;
+}
+
 bool disk_counters_show_no_work(enum disk_proof proof, const struct disk_counters *before,
                                 const struct disk_counters *after)
 {
-    return disk_counters_are_comparable(before, after) && disk_counters_count(proof, before) &&
-           disk_counters_count(proof, after) && after->requests == before->requests;
+    return disk_counters_show_no_write(proof, before, after) && after->requests == before->requests;
 }

@@ -39,11 +39,13 @@ enum disk_proof disk_counters_prove(enum disk_proof proof, const struct disk_cou
                                     const struct disk_counters *after);
 
 /*
- * Both of these return false if nothing is known. The first is true if the device has completed writes between the
- * readings, and more than a log beside the server would make. The second is true if it has completed no request of any
- * kind, and its counters would have shown one.
+ * All of these return false if nothing is known. The first is true if the device has completed writes between the
+ * readings, and more than a log beside the server would make. The others are true if it has completed no write, or no
+ * request of any kind, and its counters would have shown one.
  */
 bool disk_counters_show_writes(const struct disk_counters *before, const struct disk_counters *after);
+bool disk_counters_show_no_write(enum disk_proof proof, const struct disk_counters *before,
+                                 const struct disk_counters *after);
 bool disk_counters_show_no_work(enum disk_proof proof, const struct disk_counters *before,
                                 const struct disk_counters *after);
 

@@ -203,6 +203,8 @@ static void daemon_turn_parts(uv_prepare_t *prepare)
         if (daemon->settings.node_kind == NODE_DATA) {
             address_keeper_turn(&daemon->address_keeper, now_us);
             daemon->data_keeper.disks.tablespace_is_needed = daemon_must_leave_tablespace(daemon, now_us);
+            daemon->data_keeper.disks.client_is_stuck =
+                daemon->data_keeper.disks.through.only_reads && pg_client_is_stuck(daemon->pg, now_us);
             if (has_data)
                 data_keeper_turn(&daemon->data_keeper, now_us);
             history_keeper_turn(&daemon->history_keeper, daemon->manager, &daemon->settings, now_us);

@@ -72,6 +72,8 @@ void manager_problem(struct manager *manager, enum problem_source source, const 
 const char *manager_problem_text(const struct manager *manager, enum problem_source source);
 /* Likewise what keeps clients from committing here: see service_tell(). */
 void manager_hindrance(struct manager *manager, enum hindrance kind, const char *text);
+/* Whether the hindrance of the disk is only named, because the disk may be busy and no client is known to suffer. */
+void manager_spare_disk(struct manager *manager, bool spared);
 /* Whether virtual_address is in force for this node. */
 void manager_has_address(struct manager *manager, bool has);
 /* Where this node's rules of pg_hba.conf and pg_ident.conf are. They are borrowed, and read in each turn. */

@@ -34,6 +34,11 @@ void manager_hindrance(struct manager *manager, enum hindrance kind, const char 
     service_tell(&manager->node.service, kind, text);
 }
 
+void manager_spare_disk(struct manager *manager, bool spared)
+{
+    manager->node.service.disk_is_spared = spared;
+}
+
 void manager_has_address(struct manager *manager, bool has)
 {
     manager->node.service.report.has_address = has;

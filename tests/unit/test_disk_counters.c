@@ -48,6 +48,19 @@ static void any_request_is_work(void)
     CU_ASSERT_FALSE(shows_no_work(DISK_PROOF_WHILE_ON, IDLE, ON, "1 0 8 1  100 0 1000 9  4 500 9  0 0 0 0  6 1", ON));
 }
 
+static void reads_and_flushes_are_no_writes(void)
+{
+    const struct disk_counters idle = disk_counters_parse(IDLE, ON, SECOND_US);
+    const struct disk_counters read =
+        disk_counters_parse("9 0 99 1  101 0 1000 9  4 500 9  0 0 0 0  6 1", ON, 3 * SECOND_US);
+    const struct disk_counters wrote =
+        disk_counters_parse("1 0 8 1  101 0 1008 9  4 500 9  0 0 0 0  5 1", ON, 3 * SECOND_US);
+
+    CU_ASSERT_TRUE(disk_counters_show_no_write(DISK_PROOF_WHILE_ON, &idle, &read));
+    CU_ASSERT_FALSE(disk_counters_show_no_write(DISK_PROOF_WHILE_ON, &idle, &wrote));
+    CU_ASSERT_FALSE(disk_counters_show_no_write(DISK_PROOF_FAILED, &idle, &read));
+}
+
 static void counters_that_may_not_count_prove_nothing(void)
 {
     const struct disk_counters missing = disk_counters_read(0, SECOND_US);
@@ -85,6 +98,7 @@ static void own_write_tests_the_counters(void)
 
 static const struct unit_test tests[] = {
     { "a slow disk shows its writes", slow_disk_shows_its_writes },
+    { "reads and flushes are no writes", reads_and_flushes_are_no_writes },
     { "a request of any kind is work", any_request_is_work },
     { "counters that are missing, off or turned off later prove nothing", counters_that_may_not_count_prove_nothing },
     { "an own write tests the counters", own_write_tests_the_counters },

@@ -30,7 +30,10 @@
 #define TRIED_IN_ROUND 4 /* so many tablespaces have their turn in a trial, beside the first one of each device */
 #define DEVICES_MAX 32   /* those on further devices are tried each time */
 
-static const enum hindrance kinds[DISK_TRIAL_KINDS] = { HINDRANCE_OWN_FILES, HINDRANCE_DISK, HINDRANCE_TABLESPACE };
+enum { KIND_OWN_FILES, KIND_DISK, KIND_TABLESPACE };
+static const enum hindrance kinds[DISK_TRIAL_KINDS] = { [KIND_OWN_FILES] = HINDRANCE_OWN_FILES,
+                                                        [KIND_DISK] = HINDRANCE_DISK,
+                                                        [KIND_TABLESPACE] = HINDRANCE_TABLESPACE };
 
 /* The background job. While it hangs, the loop reads where it has stopped. */
 struct disk_results {
@@ -326,23 +329,28 @@ static void disk_trial_count(const struct disk_trial *trial, struct disk_job *jo
     job->counters = disk_counters_read(job->results->device, now_us);
     if (disk_counters_show_writes(&before, &job->counters))
         job->moved_us = now_us;
-    job->stands = disk_counters_show_no_work(disk_trial_recall_proof(trial, before.device), &before, &job->counters);
-    if (!job->stands && !is_first)
-        job->worked_us = now_us;
+    const enum disk_proof proof = disk_trial_recall_proof(trial, before.device);
+    job->work.stands = disk_counters_show_no_work(proof, &before, &job->counters);
+    job->writes.stands = disk_counters_show_no_write(proof, &before, &job->counters);
+    if (!job->work.stands && !is_first)
+        job->work.since_us = now_us;
+    if (!job->writes.stands && !is_first)
+        job->writes.since_us = now_us;
 }
 
 /*
- * Returns whether the job's disk is known to have done no work for so long. The disk of a frozen file system does none
- * either. If the kernel does not name the wait, only a usual trial that has passed since then rules a freeze out.
+ * Returns whether the job's disk is known to have done no such work for so long. The disk of a frozen file system does
+ * none either. If the kernel does not name the wait, only a usual trial that has passed since then rules a freeze out.
  */
-static bool disk_trial_is_dead(const struct disk_trial *trial, const struct disk_job *job, int64_t limit_us,
-                               int64_t now_us)
+static bool disk_trial_stands(const struct disk_trial *trial, const struct disk_job *job,
+                              const struct disk_standstill *still, int64_t limit_us, int64_t now_us)
 {
-    if (!job->stands || job->counters.device != job->results->device || now_us - job->worked_us <= limit_us)
+    if (!job->runs || !still->stands || job->counters.device != job->results->device ||
+        now_us - still->since_us <= limit_us)
         return false;
     const enum wait_channel channel = wait_channel_read(job->results->child);
     if (channel == CHANNEL_UNKNOWN)
-        return trial->usual.answered_us > job->worked_us + EVERY_US;
+        return trial->usual.answered_us > still->since_us + EVERY_US;
     return channel != CHANNEL_FROZEN;
 }
 
@@ -355,7 +363,9 @@ static void disk_trial_find(const struct disk_trial *trial, struct disk_job *job
                         results->device == results->data_device && results->device != results->wal_device;
     const char *needed = shares ? results->data.text : NULL;
 
-    job->tablespace_is_dead = dead && results->commits && results->at == HINDRANCE_TABLESPACE;
+    job->only_reads = hangs && !dead && results->through && results->at == HINDRANCE_DISK;
+    job->tablespace_is_dead =
+        (dead || (hangs && results->through)) && results->commits && results->at == HINDRANCE_TABLESPACE;
     if (job->tablespace_is_dead && trial->tablespace_is_needed)
         needed = results->places[HINDRANCE_TABLESPACE].path;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
@@ -373,6 +383,8 @@ static void disk_trial_tell(struct disk_trial *trial, struct manager *manager)
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         manager_hindrance(manager, kinds[i],
                           trial->usual.findings[i][0] ? trial->usual.findings[i] : trial->through.findings[i]);
+    manager_spare_disk(manager,
+                       trial->through.only_reads && !trial->client_is_stuck && !trial->usual.findings[KIND_DISK][0]);
 }
 
 /*
@@ -392,8 +404,9 @@ static bool disk_trial_watch(struct disk_trial *trial, struct disk_job *job, str
         disk_trial_count(trial, job, now_us);
     else if (job->results->complete)
         job->answered_us = job->begun_us;
-    const bool dead = job->runs && disk_trial_is_dead(trial, job, limit_us, now_us);
-    const bool hangs = job->results->through ? dead : now_us - job->moved_us > limit_us;
+    const bool dead = disk_trial_stands(trial, job, &job->work, limit_us, now_us);
+    const bool hangs = job->results->through ? disk_trial_stands(trial, job, &job->writes, limit_us, now_us)
+                                             : now_us - job->moved_us > limit_us;
     if (job->runs ? hangs : job->results->complete) {
         disk_trial_find(trial, job, job->runs, dead);
         disk_trial_tell(trial, manager);
@@ -427,9 +440,9 @@ static void disk_trial_begin(struct disk_trial *trial, struct disk_job *job, con
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++)
         results->places[kinds[i]].error = 0;
     results->vacant = pg->volume_way == WAY_OF_VOLUME_CREATE;
-    job->begun_us = job->moved_us = job->worked_us = job->counted_us = now_us;
+    job->begun_us = job->moved_us = job->counted_us = now_us;
     job->counters.at_us = 0;
-    job->stands = false;
+    job->work = job->writes = (struct disk_standstill){ .since_us = now_us };
     results->runtime = path_of("%s", settings->runtime_directory);
     results->state = path_of("%s", settings->state_directory);
     results->data = path_of("%s", with_data ? settings->data_directory : "");

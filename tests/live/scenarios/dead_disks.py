@@ -129,6 +129,36 @@ def data_disk_dies(stage, note, client=False, **where):
         trial.cluster.wait_settled(SETTLE_S)
 
 
+def keep_reading(disk):
+    """Another program reads from the device, until the disk is relieved."""
+    name = os.path.basename(os.path.realpath(f"/sys/dev/block/{os.major(disk.device)}:{os.minor(disk.device)}"))
+
+    def work():
+        with open(f"/dev/{name}", "rb", buffering=0) as device:
+            while not disk.ending.wait(0.2):
+                os.posix_fadvise(device.fileno(), 0, 0, os.POSIX_FADV_DONTNEED)
+                os.pread(device.fileno(), 512, 0)
+    disk.start_thread(work)
+
+
+@scenario(durability=(), root=True, bare=OWN_DISKS)
+def data_disk_only_reads(stage, note):
+    """the data disk completes reads and no write: status names it, and a standby takes over only when a client is stuck"""
+    with own_disk(stage, note, kind="xfs") as (trial, disk), Session(trial.primary, timeout_s=2 * NOTICED_S) as session:
+        primary, witness = trial.primary, trial.cluster.witnesses[0]
+        primary.sql("CHECKPOINT")
+        run(["sync", "-f", disk.path])
+        keep_reading(disk)
+        disk.hang_writes()
+        named_problems.wait(witness, "disk_failing", primary, NOTICED_S)
+        named_problems.wait(witness, "primary_keeps_fault", primary, NOTICED_S, command=True)
+        is_offered(trial, 2 * STALL_S)
+        session.send(b"Q", b"SELECT pg_create_physical_replication_slot('late')\0")   # it syncs a file
+        wait_for("a failover", lambda: trial.standbys[0].in_recovery() is False, NOTICED_S, 0.5)
+        disk.relieve()
+        trial.cluster.wait_settled(SETTLE_S)
+
+
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def unused_tablespace_dies(stage, note):
     """no client waits for a tablespace whose disk is dead: status names it, and no session ends"""

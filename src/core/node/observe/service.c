@@ -359,6 +359,8 @@ static void service_spare_clients(struct node_view *view, const struct cluster *
     for (uint32_t i = 0; i < HINDRANCE_COUNT; i++)
         if (grave >> i & 1 && stall_clients_commit(view, cluster, service->findings[i].since_us, now_us))
             service->report.spared |= 1U << i;
+    if (service->disk_is_spared)
+        service->report.spared |= grave & HINDERED(DISK);
     service->held = service->report.spared | service->accepted | hindrances_with_remedy(REMEDY_OPERATOR);
     if (stall_clients_commit(view, cluster, 0, now_us))
         service->held |= service_list_lesser();

@@ -32,6 +32,7 @@ struct finding {
 struct service {
     struct finding findings[HINDRANCE_COUNT];
     uint32_t told;                /* by service_tell() */
+    bool disk_is_spared;          /* see manager_spare_disk() */
     struct service_report report; /* `asks` is that of the last plan */
     int64_t steady_since_us;      /* since when role and findings are the same, and no operation is open */
     uint32_t tried, spent;        /* a switchover has begun for these; it has succeeded, or a failover has begun */
