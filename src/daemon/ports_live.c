@@ -10,6 +10,7 @@
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/rand.h"
+#include "base/traffic.h"
 #include "core/log/apply.h"
 #include "core/log/codec.h"
 #include "daemon/common/event_log.h"
@@ -342,6 +343,7 @@ struct ports live_ports(struct daemon *daemon)
         .act = port_act,
         .act_cancel = port_act_cancel,
         .prepares_stop = port_prepares_stop,
+        .count_traffic = traffic_count,
         .act_would_wait = port_act_would_wait,
         .work = port_work,
         .work_cancel = port_work_cancel,

@@ -35,6 +35,19 @@ static void contacts_meter_links(struct manager *manager, int64_t now_us)
     }
 }
 
+static void contacts_meter_traffic(struct manager *manager, int64_t now_us)
+{
+    const struct member *member = cluster_member(&manager->cluster, manager->node.node_id);
+    struct contacts *contacts = &manager->contacts;
+
+    if (!manager->ports.count_traffic || !member)
+        return;
+    const struct peer_report *self = &manager->lead.peers[member - manager->cluster.members];
+    if (now_us - contacts->traffic.at_us >= TRAFFIC_EVERY_US)
+        traffic_meter_observe(&contacts->traffic, self, manager->ports.count_traffic(), now_us);
+    contacts->line_is_full = traffic_meter_is_full(&contacts->traffic, self, now_us);
+}
+
 /* Looks for a cause in this standby's own processes, but only while its stream is broken. */
 static void contacts_find_stopped_process(struct manager *manager, int64_t now_us)
 {
@@ -63,6 +76,7 @@ void manager_observe_contacts(struct manager *manager, int64_t now_us)
     }
     contact_observe(&manager->contacts, cluster, &log, manager->lead.peers, now_us);
     contacts_meter_links(manager, now_us);
+    contacts_meter_traffic(manager, now_us);
     contacts_find_stopped_process(manager, now_us);
 }
 

@@ -18,6 +18,8 @@ struct ports {
     void (*send_held)(void *ctx);
     /* The packets of the messages to that member. May be NULL. */
     struct link_counts (*count_packets)(void *ctx, uint64_t raft_id);
+    /* See traffic_count(). May be NULL. */
+    uint64_t (*count_traffic)(void);
     /* Leader only: propose encoded bytes. manager_proposed() follows exactly once, never from inside. */
     void (*propose)(void *ctx, const uint8_t *bytes, size_t length, uint64_t ticket);
     /* Leader only: an empty entry, so that followers learn the commit index at once (R39). */

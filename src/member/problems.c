@@ -317,6 +317,10 @@ static void problems_of_membership(const struct manager *manager, struct problem
                      "within the last 5 minutes",
                      node->foreign_last.pid, node->foreign_last.address[0] ? node->foreign_last.address : "this host",
                      node->foreign_last.name);
+    if (manager->contacts.line_is_full)
+        problems_add(problems, PROBLEM_LINE_FULL,
+                     "its links lose packets while its host moves much more data than usual, so a backup or another "
+                     "transfer probably fills its line. Limit the rate of that transfer");
     if (self && self->start_no > node->start_no)
         problems_advise(problems, PROBLEM_STATE_OUTDATED,
                         advice_here("rmctl %s register --force", node->kind == NODE_WITNESS ? "witness" : "standby"),

@@ -10,6 +10,10 @@ void overview_add_loss(const struct status_facts *facts, const struct member *me
 
     if (!assessment_loses_packets(sight.members, member->node_id))
         return;
+    /* Nothing is broken then, and the next backup would fill the line of the next primary. */
+    const struct report *last = assessment_member(sight.members, member->node_id)->last;
+    if (last && problems_named(&last->problems, PROBLEM_LINE_FULL))
+        return;
     notes_add(
         list, PROBLEM_PACKET_LOSS,
         "its network loses packets on all its links, while the links between other members are sound. Check the "
@@ -19,15 +23,14 @@ void overview_add_loss(const struct status_facts *facts, const struct member *me
         return;
     const struct member *successor = offer_find_successor(&sight);
     /* A server that archives fills its last segment at the shutdown, which can take minutes to send. */
-    const struct report *last = assessment_member(sight.members, member->node_id)->last;
     const bool archives = last && last->wal.archives;
     if (successor)
         notes_advise(list, PROBLEM_PRIMARY_LOSES_PACKETS,
                      advice_on(successor->name, "rmctl switchover %s%s", shell_word(successor->name).text,
                                archives ? " --timeout=600" : ""),
                      "is the primary, so its standbys and probably its clients wait for lost packets. A switchover "
-                     "loses no commit, but writes pause until the last WAL has crossed that network. To move the "
-                     "primary, run");
+                     "loses no commit, but writes pause until the last WAL has crossed that network. Unless its "
+                     "own traffic fills the line, move the primary: run");
     else
         notes_add(list, PROBLEM_PRIMARY_LOSES_PACKETS,
                   "is the primary, so its standbys and probably its clients wait for lost packets. This node knows no "

@@ -132,6 +132,40 @@ static void a_lossy_primary_gets_a_switchover(void)
     CU_ASSERT_PTR_NULL(strstr(find(A, PROBLEM_PRIMARY_LOSES_PACKETS), "rmctl"));
 }
 
+/* The host moves so many bytes per second, with these lossy links. Returns whether its line counts as full then. */
+static bool moves(struct traffic_meter *traffic, int64_t seconds, uint64_t rate, uint32_t lossy_links)
+{
+    const struct peer_report self = { .lossy_links = lossy_links };
+
+    for (int64_t us = 0; us < seconds * 1000000; us += TRAFFIC_EVERY_US)
+        traffic_meter_observe(traffic, &self, traffic->bytes + rate * (TRAFFIC_EVERY_US / 1000000),
+                              traffic->at_us + TRAFFIC_EVERY_US);
+    return traffic_meter_is_full(traffic, &self, traffic->at_us);
+}
+
+static void a_full_line_is_no_broken_one(void)
+{
+    struct traffic_meter traffic = { 0 };
+
+    CU_ASSERT_FALSE(moves(&traffic, 600, 50000, 0));
+    CU_ASSERT_FALSE(moves(&traffic, 60, 500000, 6)); /* a broken card, and a standby that catches up */
+    CU_ASSERT_FALSE(moves(&traffic, 15, 2500000, 0));
+    CU_ASSERT_FALSE(moves(&traffic, 15, 2500000, 2)); /* the fault may be at the other end of that link */
+    CU_ASSERT(moves(&traffic, 7200, 2500000, 6));
+    CU_ASSERT(moves(&traffic, 60, 50000, 6));
+    CU_ASSERT_FALSE(moves(&traffic, 60, 50000, 6));
+    CU_ASSERT_FALSE(moves(&traffic, 3600, 20000000, 0));
+    CU_ASSERT_FALSE(moves(&traffic, 15, 5000000, 6)); /* the card of a busy host breaks */
+
+    world_make(&world);
+    say(B, A, LINK_LOSSY);
+    say(C, A, LINK_LOSSY);
+    say(B, C, LINK_SOUND);
+    CU_ASSERT(find(A, PROBLEM_PACKET_LOSS) && find(A, PROBLEM_PRIMARY_LOSES_PACKETS));
+    problems_add(&report_of(A)->problems, PROBLEM_LINE_FULL, "full");
+    CU_ASSERT(!find(A, PROBLEM_PACKET_LOSS) && !find(A, PROBLEM_PRIMARY_LOSES_PACKETS));
+}
+
 static void the_state_travels_in_spare_bits(void)
 {
     static struct message sent;
@@ -157,6 +191,7 @@ static const struct unit_test tests[] = {
     { "a host that returns has lost nothing", a_host_that_returns_has_lost_nothing },
     { "only the common end is named", only_the_common_end_is_named },
     { "a lossy primary gets a switchover", a_lossy_primary_gets_a_switchover },
+    { "a full line is no broken one", a_full_line_is_no_broken_one },
     { "the state travels in spare bits", the_state_travels_in_spare_bits },
 };
 const struct unit_suite suite_packet_loss = UNIT_SUITE("packet_loss", tests);

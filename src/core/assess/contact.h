@@ -38,6 +38,8 @@ struct contacts {
     int64_t appended_at_us;              /* when last_index last changed */
     int64_t metered_at_us;               /* when the links were last sampled */
     int64_t lossy_since_us[MEMBERS_MAX]; /* see packet_loss_judge() */
+    struct traffic_meter traffic;
+    bool line_is_full; /* see traffic_meter_is_full() */
 };
 
 /* Updates the memory, and sets the findings about logs and links in peers[]. Call it in each turn. */

@@ -13,6 +13,9 @@
 #define PATIENCE_US INT64_C(4000000)
 #define FORGOTTEN_US INT64_C(30000000)     /* a link without any answer for so long is down */
 #define REPORT_COUNTS_US INT64_C(60000000) /* the reports of a lossy member are often late */
+#define FULL_RATE_MIN 1000000              /* bytes per second: a few streams over a broken link move less */
+#define USUAL_SAMPLES 120
+#define FULL_LASTS_US INT64_C(90000000) /* a link counts as lossy for a while after its last loss */
 
 static void link_meter_score(struct link_meter *meter, uint32_t delivered)
 {
@@ -43,6 +46,29 @@ void link_meter_observe(struct link_meter *meter, const struct cluster *cluster,
     } else if (now_us - meter->answered_at_us > FORGOTTEN_US + assess_current_us(cluster)) {
         *meter = (struct link_meter){ .counts = counts };
     }
+}
+
+void traffic_meter_observe(struct traffic_meter *meter, const struct peer_report *self, uint64_t bytes, int64_t now_us)
+{
+    /* The counter steps back when an interface is removed. */
+    const bool is_known = meter->bytes != 0 && bytes >= meter->bytes && now_us - meter->at_us >= 1000;
+    const uint64_t rate = is_known ? (bytes - meter->bytes) / (uint64_t)((now_us - meter->at_us) / 1000) * 1000 : 0;
+
+    meter->bytes = bytes;
+    meter->at_us = now_us;
+    if (rate >= FULL_RATE_MIN && rate >= 2 * meter->usual_rate)
+        meter->full_at_us = now_us;
+    else if (self->lossy_links == 0)
+        meter->full_at_us = 0;
+    if (is_known && self->lossy_links == 0)
+        meter->usual_rate = (meter->usual_rate * (USUAL_SAMPLES - 1) + rate) / USUAL_SAMPLES;
+}
+
+bool traffic_meter_is_full(const struct traffic_meter *meter, const struct peer_report *self, int64_t now_us)
+{
+    const bool has_two_lossy = (self->lossy_links & (self->lossy_links - 1)) != 0;
+
+    return has_two_lossy && meter->full_at_us != 0 && now_us - meter->full_at_us < FULL_LASTS_US;
 }
 
 /* Returns what a member says of its link to that node. */

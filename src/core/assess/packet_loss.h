@@ -24,6 +24,24 @@ void link_meter_observe(struct link_meter *meter, const struct cluster *cluster,
                         int64_t now_us);
 
 /*
+ * A full line drops packets too, and then nothing is broken. TCP slows down on a broken link, whereas a line fills
+ * because the traffic has grown. So a host with lossy links that moves much more than usual has a full line.
+ */
+struct traffic_meter {
+    uint64_t bytes; /* the host's counter at the last sample */
+    int64_t at_us;
+    uint64_t usual_rate; /* bytes per second, in the minutes before its links began to lose packets */
+    int64_t full_at_us;  /* the last sample that showed much more; 0: none has */
+};
+
+#define TRAFFIC_EVERY_US INT64_C(5000000)
+
+/* Takes a sample. `self` has the findings of packet_loss_judge() about this host. */
+void traffic_meter_observe(struct traffic_meter *meter, const struct peer_report *self, uint64_t bytes, int64_t now_us);
+/* Returns whether the host's own traffic explains the loss on its links. */
+bool traffic_meter_is_full(const struct traffic_meter *meter, const struct peer_report *self, int64_t now_us);
+
+/*
  * Sets `lossy_links` and `loses_packets` in peers[], from the states that the members report. since_us[] is its memory,
  * and goes by index like peers[].
  */

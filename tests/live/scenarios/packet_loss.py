@@ -4,7 +4,7 @@ import named_problems
 from checks import hold
 from injectors import filter_input, lose_packets
 from patience import Patience
-from shell import Failure, now_us, stays, wait_for
+from shell import Failure, now_us, run, stays, wait_for
 from trial import scenario
 
 NAMED_S = 90
@@ -86,6 +86,33 @@ def primary_loses_received_packets(trial):
 def primary_loses_some_packets(trial):
     """the same with the default timeouts, and 15% of the packets in both directions"""
     check_primary_moves(trial, lose_both, 15)
+
+
+@scenario(root=True, fresh=True, long=True, patient=KEEPS_LEASE)
+def backup_fills_line(trial):
+    """copies fill the primary's line, which drops packets: status has a note, and neither a warning nor a command"""
+    cluster, primary, witness = trial.cluster, trial.primary, trial.cluster.witnesses[0]
+    switch = cluster.place.switch
+    run(["ip", "-n", switch, "link", "add", "line", "up", "type", "ifb"])
+    run(["tc", "-n", switch, "-batch", "-"], input=f"""qdisc add dev line root tbf rate 20mbit burst 4k latency 5ms
+qdisc add dev v-{primary.host.name} ingress
+filter add dev v-{primary.host.name} ingress u32 match u32 0 0 action mirred egress redirect dev line
+""")
+    trial.fault(now_us())
+    copy = ["env", f"PGPASSWORD={cluster.password}", f"{cluster.pg}/psql", primary.conninfo, "-o", "/dev/null", "-c",
+            "COPY (SELECT repeat('x', 10000), generate_series(1, 1000000)) TO STDOUT"]
+    copies = [cluster.client.start(copy, "copies.log", group="clients") for _ in range(8)]
+
+    def is_calm():
+        names = named_problems.names(witness)
+        hold(f"no warning: {names}", not names & {"packet_loss", "primary_loses_packets"})
+        return names
+    wait_for("the note", lambda: "line_full" in is_calm(), NAMED_S, 0.5)
+    stays("the note", is_calm, WATCH_S, 0.5)
+    for process in copies:
+        process.kill()
+    run(["tc", "-n", switch, "qdisc", "del", "dev", f"v-{primary.host.name}", "ingress"])
+    trial.no_failover()
 
 
 @scenario(root=True, fresh=True, long=True)
