@@ -13,9 +13,12 @@ static void contact_add_links(const struct status_facts *facts, const struct ass
     const struct cluster *applied = manager_snapshot(facts->manager).cluster;
     char names[NOTE_SIZE / 4] = "";
 
-    for (uint32_t i = 0; i < applied->member_count; i++)
-        if (row->misses >> i & 1 && !overview_find_lossy_end(facts, row->member, applied->members[i].node_id))
+    for (uint32_t i = 0; i < applied->member_count; i++) {
+        const struct report *last = manager_snapshot(facts->manager).members->members[i].last;
+        if (row->misses >> i & 1 && !(last && report_departs(last)) &&
+            !overview_find_lossy_end(facts, row->member, applied->members[i].node_id))
             text_list_add(names, sizeof names, "%s", applied->members[i].name);
+    }
     if (names[0])
         notes_add(list, PROBLEM_LINK_DOWN,
                   "gets no reports from %s, although raftmgrd runs there. The link between them is down, or it "
@@ -46,11 +49,13 @@ void overview_add_contact(const struct status_facts *facts, const struct member 
         notes_add(list, PROBLEM_DAEMON_WAITS_FOR_DISK,
                   "its raftmgrd waits for a disk, and can neither observe PostgreSQL nor take part in a "
                   "failover. Check the disks of that host (\"dmesg\")");
-    else if (row->lacks_log && !(report->service.hindered & HINDERED(OWN_FILES)) && !contact_sees_loss(facts))
+    else if (row->fails_log && !(report->service.hindered & HINDERED(OWN_FILES)) && !contact_sees_loss(facts))
         notes_add(list, PROBLEM_RAFT_LOG_BEHIND,
                   "does not store new entries of the Raft log, so it cannot take part in a failover. Check the "
                   "disk of its state directory (\"df -h\", \"dmesg\"), and whether large packets from the Raft "
                   "leader reach it (path MTU)");
+    if (report_departs(report))
+        return; /* its links and its port end with it */
     contact_add_links(facts, row, list);
     if (primary && overview_find_lossy_end(facts, member, primary->node_id))
         return; /* the loss explains the connections that fail */

@@ -83,6 +83,30 @@ static void an_idle_leader_tests_the_voters(void)
     CU_ASSERT(overview.survives_one_more);
 }
 
+static void a_reboot_is_no_fault_of_a_disk(void)
+{
+    for (int announced = 0; announced <= 1; announced++) {
+        world_make(&world);
+        world.manager.cluster.policy.failure_timeout_ms = 60000;
+        lead();
+        pass(10, 0xF);
+        struct report *report = world_hear(&world, C, 0);
+        report->host_stops = announced;
+        for (int second = 0; second < 20; second++) {
+            world.manager.peers[2].at_us -= announced ? 0 : SECOND_US; /* its reports have ended */
+            pass(1, 0xB);
+            CU_ASSERT_FALSE(names(2, PROBLEM_RAFT_LOG_BEHIND));
+        }
+        CU_ASSERT_FALSE(overview.survives_one_more);
+        world_hear(&world, C, 0)->start_no = ++world.manager.cluster.members[2].start_no;
+        world.manager.peers[2].at_us = world.facts.now_us;
+        pass(2, 0xB);
+        CU_ASSERT_FALSE(names(2, PROBLEM_RAFT_LOG_BEHIND));
+        pass(3, 0xB);
+        CU_ASSERT(names(2, PROBLEM_RAFT_LOG_BEHIND));
+    }
+}
+
 static void a_finding_outlasts_its_leader(void)
 {
     world_make(&world);
@@ -253,6 +277,7 @@ static void an_unregistered_member_has_a_command(void)
 static const struct unit_test tests[] = {
     { "an unregistered member has a command", an_unregistered_member_has_a_command },
     { "an idle leader tests the voters", an_idle_leader_tests_the_voters },
+    { "a reboot is no fault of a disk", a_reboot_is_no_fault_of_a_disk },
     { "a finding outlasts its leader", a_finding_outlasts_its_leader },
     { "a voter that applies nothing does not count", a_voter_that_applies_nothing_does_not_count },
     { "a broken link is named", a_broken_link_is_named },

@@ -104,6 +104,29 @@ static void silences_are_measured_by_their_kind(void)
     CU_ASSERT(silence.record.daemon_ms == 5050 && silence.record.host_ms == 750);
 }
 
+static void a_boot_is_no_pause(void)
+{
+    struct peer_report peers[MEMBERS_MAX] = { 0 };
+
+    begin(60000);
+    pass(6000, 1U << STANDBY, false);
+    reports[PRIMARY].start_no++;
+    pass_well();
+    CU_ASSERT(silence.record.host_ms < 100 && silence.record.daemon_ms == 0);
+
+    pass(6000, 1U << STANDBY, false);
+    for (uint32_t i = 0; i < COUNT; i++)
+        peers[i] = (struct peer_report){ .report = &reports[i], .age_us = now_us - received_us[i] };
+    silence_observe(&silence, &cluster, peers, now_us, now_us); /* a renewal comes before the report */
+    reports[PRIMARY].start_no++;
+    pass_well();
+    CU_ASSERT(silence.record.host_ms < 100);
+
+    pass(6000, 1U << STANDBY, false);
+    pass_well();
+    CU_ASSERT(silence.record.host_ms >= 6000);
+}
+
 static void an_own_absence_is_nobodys_silence(void)
 {
     begin(60000);
@@ -198,6 +221,7 @@ static const struct unit_test tests[] = {
       answers_speak_for_a_server_while_its_guard_lets_it_run },
     { "the answer to another member counts", the_answer_to_another_member_counts },
     { "silences are measured by their kind", silences_are_measured_by_their_kind },
+    { "a boot is no pause", a_boot_is_no_pause },
     { "an own absence is nobody's silence", an_own_absence_is_nobodys_silence },
     { "a replaced primary was only silent if the same daemon returns",
       a_replaced_primary_was_only_silent_if_the_same_daemon_returns },

@@ -117,6 +117,7 @@ static void assess_member(const struct cluster *cluster, const struct member *me
     row->catches_up = peer->catches_up;
     row->on_probation = peer->on_probation;
     row->lacks_log = peer->lacks_log;
+    row->fails_log = peer->fails_log;
     row->misses = peer->misses;
     row->lossy_links = peer->lossy_links;
     row->loses_packets = peer->loses_packets;

@@ -22,6 +22,7 @@ struct peer_report {
     bool catches_up;     /* it is unseen, but keeps confirming more WAL to the primary */
     bool on_probation;   /* commits have waited for it, and it has not proved itself since (leader/flaps.h) */
     bool lacks_log;      /* it has not stored or applied recent entries of the Raft log (contact.h) */
+    bool fails_log;      /* it runs all the while, so neither its end nor its start explains that */
     uint32_t misses;     /* the running members whose reports do not reach it, as bits by index */
     uint32_t lossy_links; /* the members to which its link loses packets, or seems to; likewise (packet_loss.h) */
     bool loses_packets;   /* its own network is the cause of that */
@@ -62,12 +63,13 @@ struct assessed {
     bool primary;                /* the log names it as primary, also while it is being replaced */
     bool holds_data;             /* its WAL counts if the primary is replaced now */
     bool streams;                /* its server receives WAL from the primary */
-    int64_t detached_us;         /* this and the next eight: see struct peer_report */
+    int64_t detached_us;         /* this and the next nine: see struct peer_report */
     int64_t unseen_us;
     int64_t unfit_us;
     bool catches_up;
     bool on_probation;
     bool lacks_log;
+    bool fails_log;
     uint32_t misses;
     uint32_t lossy_links;
     bool loses_packets;

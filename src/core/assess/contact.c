@@ -29,6 +29,28 @@ static void contact_judge_storing(struct contact *contact, uint64_t stored, uint
         contact->unstored = true;
 }
 
+/*
+ * The last report of a host that has gone down stays recent for failure_timeout, and one that has booted needs a moment
+ * to catch up. Neither says anything about its disk.
+ */
+static bool contact_blames_member(struct contact *contact, const struct report *report, const struct peer_report *peer,
+                                  int64_t now_us)
+{
+    const int64_t heard_at_us = now_us - peer->age_us;
+
+    if (!peer->lacks_log || contact->lacks_since_us == 0)
+        contact->lacks_since_us = peer->lacks_log ? now_us : 0;
+    if (!report || report_departs(report)) {
+        contact->heard_since_us = 0;
+        return false;
+    }
+    if (contact->heard_since_us == 0 || report->start_no != contact->start_no)
+        contact->heard_since_us = heard_at_us;
+    contact->start_no = report->start_no;
+    return peer->lacks_log && heard_at_us > contact->lacks_since_us &&
+           heard_at_us - contact->heard_since_us >= PATIENCE_US;
+}
+
 /* The applied versions are compared too, because only a leader that is heard can say what is stored. */
 static void contact_observe_logs(struct contacts *contacts, const struct cluster *cluster,
                                  const struct log_progress *log, struct peer_report peers[MEMBERS_MAX], int64_t now_us)
@@ -55,6 +77,7 @@ static void contact_observe_logs(struct contacts *contacts, const struct cluster
         }
         bool late = contact_is_late(&contact->applying, report ? report->applied : newest, newest, now_us);
         peers[i].lacks_log = contact->unstored || late || (report && report->contact.held_up);
+        peers[i].fails_log = contact_blames_member(contact, report, &peers[i], now_us);
     }
 }
 

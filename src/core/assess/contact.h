@@ -28,6 +28,9 @@ struct contact {
     uint64_t answered_round;              /* the newest lease renewal of this node that it has answered */
     int64_t round_trip_us;                /* of such answers, smoothed; 0: not known */
     bool unstored;                        /* by the newest statement of a Raft leader */
+    uint64_t start_no;                    /* of its daemon, */
+    int64_t heard_since_us;               /* and since when that reports; 0: it does not */
+    int64_t lacks_since_us;               /* since when it lacks entries; 0: it does not */
     int64_t missed_since_us[MEMBERS_MAX]; /* since when it gets no reports from that running member; 0: it does */
     struct link_meter link;
 };

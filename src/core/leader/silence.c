@@ -171,14 +171,31 @@ static void silence_keep_longest(uint32_t *longest_ms, int64_t *at_us, int64_t l
 
 /* Each answer of the server ends a silence of its host, while that of its daemon goes on. */
 static void silence_measure(struct silence *silence, const struct cluster *cluster, int64_t heard_at_us,
-                            int64_t answered_at_us, int64_t now_us)
+                            int64_t answered_at_us)
 {
     int64_t host_us = later_us(silence->heard_at_us, silence->answered_at_us) - later_us(heard_at_us, answered_at_us);
     int64_t daemon_us = silence->heard_at_us - heard_at_us;
     bool stalled = answered_at_us > heard_at_us && daemon_us >= assess_current_us(cluster);
 
-    silence_keep_longest(&silence->record.host_ms, &silence->host_at_us, later_us(host_us, 0), now_us);
-    silence_keep_longest(&silence->record.daemon_ms, &silence->daemon_at_us, stalled ? daemon_us : 0, now_us);
+    silence->measured.host_us = later_us(silence->measured.host_us, host_us);
+    silence->measured.daemon_us = later_us(silence->measured.daemon_us, stalled ? daemon_us : 0);
+    if (host_us > 0 || stalled)
+        silence->measured.after_us = heard_at_us;
+}
+
+/* A renewal of the lease, or an answer of the server, may come before the first report of a new daemon. */
+static void silence_record_measured(struct silence *silence, const struct peer_report *primary, int64_t now_us)
+{
+    const bool is_same = primary->report->start_no == silence->measured.start_no;
+
+    if (is_same && now_us - primary->age_us <= silence->measured.after_us)
+        return;
+    if (is_same) {
+        silence_keep_longest(&silence->record.host_ms, &silence->host_at_us, silence->measured.host_us, now_us);
+        silence_keep_longest(&silence->record.daemon_ms, &silence->daemon_at_us, silence->measured.daemon_us, now_us);
+    }
+    silence->measured.start_no = primary->report->start_no;
+    silence->measured.host_us = silence->measured.daemon_us = 0;
 }
 
 /* The token has changed. If that is a FENCE for a silence, it will be known how long that was when it ends. */
@@ -207,6 +224,7 @@ static void silence_observe_token(struct silence *silence, const struct cluster 
     silence->answered_at_us = silence->own_answer_at_us = silence->stops_at_us = 0;
     silence->long_lease_us = silence->received_at_us = silence->knock_trip_us = 0;
     silence->received.at = 0;
+    silence->measured.host_us = silence->measured.daemon_us = 0;
 }
 
 /* The same daemon speaks again, so its host has neither failed nor booted. */
@@ -242,7 +260,9 @@ void silence_observe(struct silence *silence, const struct cluster *cluster,
     bool hearsay =
         watched && silence->heard_at_us > later_us(heard_at_us, later_us(seen_at_us, now_us - primary->age_us));
     if (watched && silence->watched && heard_at_us > silence->excused_until_us && !hearsay)
-        silence_measure(silence, cluster, heard_at_us, answered_at_us, now_us);
+        silence_measure(silence, cluster, heard_at_us, answered_at_us);
+    if (primary)
+        silence_record_measured(silence, primary, now_us);
     silence_observe_return(silence, cluster, peers, now_us);
     silence->watched = watched;
 }

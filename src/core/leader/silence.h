@@ -38,6 +38,12 @@ struct silence {
     int64_t knocked_at_us;
     int64_t own_answer_at_us;
 
+    /* Silences that have ended. They count when the same daemon reports again: a boot has ended all sessions anyway. */
+    struct {
+        uint64_t start_no;
+        int64_t host_us, daemon_us;
+        int64_t after_us; /* the last of them began then */
+    } measured;
     struct silence_record record;
     int64_t host_at_us, daemon_at_us; /* when its two longest silences ended */
     struct {

@@ -145,6 +145,12 @@ static inline bool report_hangs(const struct report *report)
     return (report->service.hindered & HINDERED(STALL)) != 0;
 }
 
+/* Its daemon or its host has announced its end. */
+static inline bool report_departs(const struct report *report)
+{
+    return report->leaving || report->host_stops;
+}
+
 /* An action is taking its server away, so the state and the stream in the report are about to end. */
 static inline bool report_goes_down(const struct report *report)
 {

@@ -1,5 +1,8 @@
 """A planned stop of the synchronous standby costs the clients no more than a reboot of its host."""
 
+import signal
+
+import named_problems
 from checks import hold
 from patience import Patience
 from shell import now_us, run, stays, wait_for
@@ -83,3 +86,31 @@ def primary_lost_after_stop(trial):
     else:
         wait_for("the standby's server", node.in_recovery, 30)
         stays("the standby that lacks commits", lambda: not cluster.writable_nodes(), 15, 0.5)
+
+
+@scenario(root=True, fresh=True, patient=Patience("a host's last report must stay recent for long", failure_timeout="8s",
+                                                  lease_ttl="10s"))
+def reboots_blame_nothing(trial):
+    """hosts reboot as planned, and then the primary's loses power for a moment: status blames no disk, link or timeout"""
+    cluster, witness = trial.cluster, trial.cluster.witnesses[0]
+
+    def blames_nothing():
+        shown = witness.status_text()
+        names = named_problems.names(witness) & {"raft_log_behind", "link_down", "port_blocked", "near_timeout"}
+        hold(f"nothing is blamed: {names} {shown}", not names and not any(word in shown for word in ("dmesg", "MTU", "nft")))
+        return True
+
+    trial.fault(now_us())
+    for node, down_s in ((trial.standbys[0], 10), (trial.primary, 10)):
+        node.daemon.send_signal(signal.SIGPWR)
+        wait_for("the shutdown", lambda node=node: blames_nothing() and not node.daemon_runs(), 60, 0.2)
+        node.host.kill()
+        stays("the status", blames_nothing, down_s, 0.2)
+        node.boot()
+        stays("the status", blames_nothing, 4, 0.2)
+        primary = cluster.wait_settled()
+    primary.host.kill()
+    trial.silence(6)
+    primary.boot()
+    cluster.wait_settled()
+    stays("the status", blames_nothing, 3, 0.2)
