@@ -101,7 +101,7 @@ static void metrics_put_server(const struct metrics *metrics, const struct statu
                    "Time up to which this standby has applied all commits, in seconds since 1970. 0 if not known.");
     metrics_put(metrics, "patroni_failover_priority", self->member->priority,
                 "Between standbys with the same data, the highest one becomes primary. With 0, the node never does.");
-    metrics_put(metrics, "patroni_xlog_paused", self->replay_paused, "Value is 1 if an operator has paused replay.");
+    metrics_put(metrics, "patroni_xlog_paused", self->replay_paused, "Value is 1 if replay is paused.");
 }
 
 static void metrics_put_shared(const struct metrics *metrics, const struct overview *overview)

@@ -403,7 +403,7 @@ static void page_put_event(FILE *out, const struct cluster *cluster, const struc
     } else if (!member && record->kind == RECORD_MEMBER_SET) {
         (void)fprintf(out, "node %" PRId32 ": ", record->node_id);
     }
-    page_put(out, record->text[0] ? record->text : record_name(record->kind));
+    page_put(out, record->text[0] ? record_words(record).text : record_name(record->kind));
 }
 
 static void page_put_events(FILE *out, const struct overview *overview)

@@ -44,7 +44,8 @@ void manager_tell_command(struct manager *manager, const struct applied_entry *a
     }
     size_t used = 0;
     for (const struct record *record; (record = records_take_oldest(&records));)
-        used += text_print(text + used, sizeof text - used, "%s%s", used && record->text[0] ? "; " : "", record->text);
+        used += text_print(text + used, sizeof text - used, "%s%s", used && record->text[0] ? "; " : "",
+                           record_words(record).text);
     const struct member *ordered =
         command->kind == COMMAND_REINIT ? cluster_member(&manager->cluster, command->reinit.node_id) : NULL;
     if (!used && ordered && ordered->reinit.task == REINIT_CLEANUP)

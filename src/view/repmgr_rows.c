@@ -171,7 +171,7 @@ static void add_events(const struct cluster *cluster, const struct pg_schema *be
         event->successful = record->successful;
         event->at_us = record_time(cluster, i);
         (void)text_copy(event->event, sizeof event->event, record_name(record->kind));
-        (void)text_print(event->details, sizeof event->details, "%s", record->text);
+        (void)text_print(event->details, sizeof event->details, "%s", record_words(record).text);
     }
 }
 

@@ -428,7 +428,7 @@ json_t *status_record_json(const struct record *record)
     json_put_text(part, "event", record_name(record->kind));
     json_put_number(part, "node_id", record->node_id);
     json_put_number(part, "token", (int64_t)record->token.no);
-    json_put_text(part, "text", record->text[0] ? record->text : NULL);
+    json_put_text(part, "text", record->text[0] ? record_words(record).text : NULL);
     return part;
 }
 

@@ -16,6 +16,8 @@ static void an_order_counts_once(void)
     ACCEPTED(&cluster, order);
     CU_ASSERT_EQUAL(cluster_apply(&cluster, &order, NULL), APPLY_NOTHING);
     CU_ASSERT_EQUAL(cluster.record_count, before + 1);
+    CU_ASSERT_PTR_NULL(
+        strstr(record_words(cluster_find_record(&cluster, B, RECORD_RESTART_ORDER, before)).text, "operator"));
     order = agreed_restart_order(&cluster, W);
     CU_ASSERT_EQUAL(cluster_apply(&cluster, &order, NULL), APPLY_REFUSED);
     order = agreed_restart_order(&cluster, B);

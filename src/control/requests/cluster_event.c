@@ -41,7 +41,7 @@ static json_t *cluster_event_json(const struct request *request, const struct re
     (void)json_object_set_new(event, "successful", json_boolean(record->successful));
     (void)json_object_set_new(event, "timestamp", json_string(clock_wall_text(record->wall_us).text));
     (void)json_object_set_new(event, "at_us", json_integer(record->wall_us));
-    (void)json_object_set_new(event, "details", json_string(record->text));
+    (void)json_object_set_new(event, "details", json_string(record_words(record).text));
     return event;
 }
 

@@ -1,4 +1,5 @@
 /* records.c - see records.h. */
+#include "base/text.h"
 #include "core/log/cluster.h"
 
 static const char *const names[RECORD_KINDS] = {
@@ -10,6 +11,19 @@ static const char *const names[RECORD_KINDS] = {
 const char *record_name(enum record_kind kind)
 {
     return kind < RECORD_KINDS && names[kind] ? names[kind] : "";
+}
+
+/* raftmgrd orders restarts too. The stored text cannot say so, because the rules of a released format never change. */
+struct record_words record_words(const struct record *record)
+{
+    const size_t length = strlen(RECORD_RESTART_WORDS);
+    struct record_words words;
+
+    if (record->kind == RECORD_RESTART_ORDER && strncmp(record->text, RECORD_RESTART_WORDS, length) == 0)
+        (void)text_print(words.text, sizeof words.text, "PostgreSQL is restarted%s", record->text + length);
+    else
+        (void)text_copy(words.text, sizeof words.text, record->text);
+    return words;
 }
 
 enum record_kind record_kind_by_name(const char *name)

@@ -22,11 +22,17 @@ struct record {
     enum record_kind kind;
     int32_t former_primary; /* STANDBY_SWITCHOVER, FAILOVER_PROMOTE: the node that was replaced; otherwise 0 */
     bool successful;
-    char text[TEXT_SIZE]; /* for people: no program reads it */
+    char text[TEXT_SIZE]; /* for people: see record_words() */
 };
 
 /* "standby_promote", for example; "" for a number that belongs to no event. */
 const char *record_name(enum record_kind kind);
+#define RECORD_RESTART_WORDS "an operator restarts PostgreSQL"
+/* The text as it is shown. */
+struct record_words {
+    char text[TEXT_SIZE];
+};
+struct record_words record_words(const struct record *record);
 /* The event with this name; 0: there is none. */
 enum record_kind record_kind_by_name(const char *name);
 

@@ -1,5 +1,5 @@
 /*
- * rules_restart_order.c - RESTART_ORDER: an operator restarts the PostgreSQL of another host.
+ * rules_restart_order.c - RESTART_ORDER: an operator or a job restarts the PostgreSQL of another host.
  *
  * The agreed state does not change but for the event. The member's daemon restarts its server when it applies the
  * command (manager_apply()), as for an operator on its own host.
@@ -28,6 +28,6 @@ enum apply_result rules_restart_order(struct cluster *cluster, const struct comm
     if (cluster_find_record(cluster, order->node_id, RECORD_RESTART_ORDER, order->record_count))
         return APPLY_NOTHING; /* a command that was sent twice makes one restart */
     rules_record(cluster, command, order->node_id, RECORD_RESTART_ORDER,
-                 "an operator restarts PostgreSQL on node \"%s\" (ID: %d)", member->name, member->node_id);
+                 RECORD_RESTART_WORDS " on node \"%s\" (ID: %d)", member->name, member->node_id);
     return APPLY_OK;
 }

@@ -116,7 +116,7 @@ void hook_variables(const struct cluster *cluster, const struct record *record, 
     const struct member *member = cluster_member(cluster, other_node(cluster, record));
     bool registered = record->kind == RECORD_STANDBY_REGISTER;
 
-    shell_variables_add(variables, HOOK_DETAILS "=%s", record->text);
+    shell_variables_add(variables, HOOK_DETAILS "=%s", record_words(record).text);
     shell_variables_add_member(variables, "", registered ? member : NULL);
 }
 

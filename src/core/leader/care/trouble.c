@@ -48,7 +48,7 @@ static void restart_in_place(struct leader_turn *turn, const struct report *repo
     (void)text_copy(restart->reason, sizeof restart->reason,
                     !report->restarts         ? trouble_text(report)
                     : report->service.repairs ? "no new client could use its PostgreSQL"
-                                              : "an operator has requested a restart");
+                                              : "a restart was ordered");
     leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
 }
 

@@ -75,5 +75,5 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
         problems, PROBLEM_PRIMARY_KEEPS_FAULT,
         advice_anywhere("rmctl switchover%s%s", target ? " --to=" : "", target ? shell_word(target->name).text : ""),
         "stays the primary in spite of its fault, because %s. To move it, run",
-        shown & view->service.accepted ? "an operator has chosen it" : "its clients may not be affected");
+        shown & view->service.accepted ? "a switchover has chosen it" : "its clients may not be affected");
 }
