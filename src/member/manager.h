@@ -66,8 +66,7 @@ struct manager *manager_new(void);
 void manager_init(struct manager *manager, const struct manager_config *config, const struct ports *ports);
 struct manager_snapshot manager_snapshot(const struct manager *manager);
 
-/* Sets what a person should repair at this source. It is in this member's report until it is replaced, or ended by "".
- */
+/* Sets what a person should repair at this source. This member reports it until it is replaced, or ended by "". */
 void manager_problem(struct manager *manager, enum problem_source source, const char *text);
 const char *manager_problem_text(const struct manager *manager, enum problem_source source);
 /* Likewise what keeps clients from committing here: see service_tell(). */

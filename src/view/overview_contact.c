@@ -4,6 +4,7 @@
 #include "base/path.h"
 #include "base/shell.h"
 #include "base/text_list.h"
+#include "core/messages/departure.h"
 #include "core/node/facts/others_wal.h"
 
 #define NO_STREAM "does not stream from the primary: "

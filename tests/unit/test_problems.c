@@ -138,6 +138,7 @@ static void all_that_is_sought_fits_at_once(void)
     static struct problems problems;
 
     problems = *send_problems(500, MEMBERS_MAX - 1);
+    CU_ASSERT_STRING_EQUAL(problems.list[1].text, "problem 1");
     for (enum problem_name name = PROBLEM_NAMES - 1; name > PROBLEM_NONE; name--)
         problems_add(&problems, name, "a problem");
     CU_ASSERT_EQUAL(problems.count + problems.unlisted, 500 + MEMBERS_MAX + PROBLEM_NAMES - 1);
@@ -147,7 +148,6 @@ static void all_that_is_sought_fits_at_once(void)
         CU_ASSERT_PTR_NOT_NULL(problems_find(&problems, problem_row(name)->kind));
     for (int32_t node_id = 2; node_id <= MEMBERS_MAX; node_id++)
         CU_ASSERT_PTR_NOT_NULL(problems_upstream(&problems, node_id));
-    CU_ASSERT_STRING_EQUAL(problems.list[1].text, "problem 1");
 }
 
 static void advice_may_be_empty_or_surplus(void)

@@ -1,6 +1,8 @@
 /* contact.c - see contact.h. */
 #include "core/assess/contact.h"
 
+#include "core/messages/departure.h"
+
 #define SMOOTHING 4
 #define TEST_EVERY_US INT64_C(5000000)
 #define PATIENCE_US INT64_C(3000000) /* longer than a slow sync, and than the repetition of a failed connection */

@@ -6,6 +6,7 @@
 #include "core/assess/ranking.h"
 #include "core/assess/sync_set.h"
 #include "core/log/coverage.h"
+#include "core/messages/departure.h"
 #include "core/wal/wal_held.h"
 
 #define COMMITS_WAIT "commits wait, because durability is strict"

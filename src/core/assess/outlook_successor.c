@@ -1,6 +1,8 @@
 /* outlook_successor.c - which standbys status names as the next primary. See outlook.h. */
 #include "core/assess/outlook.h"
 
+#include "core/messages/departure.h"
+
 const char *outlook_find_obstacle(const struct assessed *row)
 {
     if (!row->report)

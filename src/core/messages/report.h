@@ -145,19 +145,6 @@ static inline bool report_hangs(const struct report *report)
     return (report->service.hindered & HINDERED(STALL)) != 0;
 }
 
-/* Its daemon or its host has announced its end. */
-static inline bool report_departs(const struct report *report)
-{
-    return report->leaving || report->host_stops;
-}
-
-/* An action is taking its server away, so the state and the stream in the report are about to end. */
-static inline bool report_goes_down(const struct report *report)
-{
-    return report->acting == ACT_STOP || report->acting == ACT_KILL || report->acting == ACT_REWIND ||
-           report->acting == ACT_CLONE;
-}
-
 /* Its server lacks the files of a database. The report may be NULL. */
 static inline bool report_lacks_database(const struct report *report)
 {

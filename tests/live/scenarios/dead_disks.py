@@ -144,8 +144,9 @@ def keep_reading(disk):
 @scenario(durability=(), root=True, bare=OWN_DISKS)
 def data_disk_only_reads(stage, note):
     """the data disk completes reads and no write: status names it, and a standby takes over only when a client is stuck"""
-    with own_disk(stage, note, kind="xfs") as (trial, disk), Session(trial.primary, timeout_s=2 * NOTICED_S) as session:
+    with own_disk(stage, note, kind="xfs") as (trial, disk), contextlib.ExitStack() as ending:
         primary, witness = trial.primary, trial.cluster.witnesses[0]
+        session = ending.enter_context(Session(primary, timeout_s=2 * NOTICED_S))
         primary.sql("CHECKPOINT")
         run(["sync", "-f", disk.path])
         keep_reading(disk)
