@@ -52,10 +52,10 @@ static void clone_config_explain_rights(const struct clone_call *call)
                          call->files->target);
         return;
     }
-    (void)snprintf(call->cli->hint, sizeof call->cli->hint,
-                   "connect as a superuser with -S, or give role \"%.63s\" its rights by \"rmctl primary register "
-                   "--force --superuser postgres\" on the primary; or copy the files to '%s' yourself",
-                   call->facts.user, call->files->target);
+    (void)text_print(call->cli->hint, sizeof call->cli->hint,
+                     "connect as a superuser with -S, or give role \"%.63s\" its rights by \"rmctl primary register "
+                     "--force --superuser postgres\" on the primary; or copy the files to '%s' yourself",
+                     call->facts.user, call->files->target);
 }
 
 static void clone_config_tell_paths(const struct buf *paths, const char *what)
