@@ -189,6 +189,7 @@ static void hosts_file_names_own_files(void)
     CU_ASSERT(is_own(&config, "c.key") && is_own(&config, "other") && tls_files_check(&config, &err) == 0);
     in_data("echo 'ssl_sni = off' >>postgresql.conf");
     CU_ASSERT(is_own(&config, "c.key") && tls_files_check(&config, &err) < 0);
+    host_end();
 }
 
 static const struct unit_test tests[] = {
