@@ -127,7 +127,8 @@ json_t *backups_json(const struct overview *overview)
     static const struct backup_answer none = { .stage = BACKUPS_UNASKED };
     const struct status_facts *facts = overview->facts;
     const struct backup_watch *watch = facts->backups;
-    const struct backup_answer *answer = backups_answer(facts) ? backups_answer(facts) : &none;
+    const struct backup_answer *known = backups_answer(facts);
+    const struct backup_answer *answer = known ? known : &none;
     char text[BACKUPS_TEXT_SIZE];
 
     if (!backups_text(overview, text)[0])
