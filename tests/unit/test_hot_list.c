@@ -3,6 +3,7 @@
 #include "unit.h"
 #include "worker/warm/host.h"
 #include "worker/warm/hot_list.h"
+#include "worker/warm/pages.h"
 
 static void put(const char *root, const char *name, const char *text)
 {
@@ -48,6 +49,30 @@ static void has_a_limit(void)
     for (uint32_t segment = 0; segment < 1000; segment++)
         hot_list_add(&list, &(struct relation_file){ .segment = segment }, RELATION_BLOCKS_MAX - 1, HEAT_CACHED);
     CU_ASSERT(list.bytes < HOT_LIST_BYTES_MAX + RELATION_BLOCKS_MAX);
+}
+
+/* Of the first 16 blocks, 3 and 9 are in the primary's buffers, and 5 is not missing. */
+static void check_batches(bool all_fit, uint64_t buffered_blocks, uint32_t further_requests)
+{
+    const struct relations relations = { .data_directory = "/nonexistent", .block_bytes = 8192 };
+    AUTO(hot_list) list = { 0 };
+
+    for (uint32_t block = 0; block < 16; block++)
+        if (block != 5)
+            hot_list_add(&list, &(struct relation_file){ 0 }, block,
+                         block == 3 || block == 9 ? HEAT_BUFFERED : HEAT_CACHED);
+    const struct pages_batch first =
+        pages_read(&(struct pages){ &relations, list.first, HEAT_BUFFERED, 0, UINT32_MAX }, true, all_fit);
+    const struct pages_batch rest =
+        pages_read(&(struct pages){ &relations, list.first, HEAT_CACHED, 0, UINT32_MAX }, true, all_fit);
+    CU_ASSERT(first.requests == 2 && first.bytes == buffered_blocks * relations.block_bytes);
+    CU_ASSERT(rest.requests == further_requests && rest.bytes == (15 - buffered_blocks) * relations.block_bytes);
+}
+
+static void reads_neighbors_together(void)
+{
+    check_batches(true, 13, 1);
+    check_batches(false, 2, 4);
 }
 
 struct seen {
@@ -130,6 +155,7 @@ static void finds_pages_of_others(void)
 static const struct unit_test tests[] = {
     { "a file travels with the highest heat of each block, and a damaged one is refused", keeps_the_highest_heat },
     { "the list has a limit", has_a_limit },
+    { "missing neighbors of any heat share a request, unless memory is short", reads_neighbors_together },
     { "only the files of permanent relations are found", finds_only_relations },
     { "the least memory of the host and its control groups counts", finds_limits_of_memory },
     { "pages that other control groups have in active use are told apart", finds_pages_of_others },

@@ -7,6 +7,7 @@
 #include "base/file.h"
 
 #define RUN_BYTES_MAX (256U << 10) /* cloud disks count so much as one request */
+#define GROUP_BYTES (64U << 10)    /* a request of this size already reaches the limit for bytes */
 #define BATCH_REQUESTS 8
 #define BATCH_BYTES (512U << 10)
 
@@ -32,6 +33,26 @@ static bool pages_next_run(struct pages *pages, struct run *ret)
     return ret->bytes > 0;
 }
 
+/*
+ * A primary with far more hot pages than buffers has other scattered ones there in each round, so reading by heat
+ * alone would take a request for each page. Hence a run takes its missing neighbors along, and all leave the list.
+ */
+static void pages_widen_run(const struct pages *pages, struct run *run)
+{
+    const uint32_t block_bytes = pages->relations->block_bytes;
+    const uint32_t group = GROUP_BYTES / block_bytes;
+    uint32_t first = (uint32_t)(run->at / block_bytes);
+    uint32_t end = first + (uint32_t)(run->bytes / block_bytes);
+
+    while (first % group != 0 && hot_file_get(pages->file, first - 1) != HEAT_NONE)
+        first--;
+    while (end % group != 0 && end < pages->file->blocks && hot_file_get(pages->file, end) != HEAT_NONE)
+        end++;
+    for (uint32_t block = first; block < end; block++)
+        hot_file_set(pages->file, block, HEAT_NONE);
+    *run = (struct run){ (off_t)first * block_bytes, (size_t)(end - first) * block_bytes };
+}
+
 static bool use_run(int fd, struct run run)
 {
     static int nowhere = -1;
@@ -41,13 +62,17 @@ static bool use_run(int fd, struct run run)
     return sendfile(nowhere, fd, &run.at, run.bytes) == (ssize_t)run.bytes;
 }
 
-struct pages_batch pages_read(struct pages *pages, bool stays)
+struct pages_batch pages_read(struct pages *pages, bool stays, bool all_fit)
 {
     struct pages_batch batch = { 0 };
     struct run runs[BATCH_REQUESTS];
 
-    while (batch.requests < BATCH_REQUESTS && batch.bytes < BATCH_BYTES && pages_next_run(pages, &runs[batch.requests]))
+    while (batch.requests < BATCH_REQUESTS && batch.bytes < BATCH_BYTES &&
+           pages_next_run(pages, &runs[batch.requests])) {
+        if (all_fit)
+            pages_widen_run(pages, &runs[batch.requests]);
         batch.bytes += runs[batch.requests++].bytes;
+    }
     if (batch.requests == 0)
         return batch;
     AUTO_FD fd = relations_open_file(pages->relations, &pages->file->name);

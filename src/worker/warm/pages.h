@@ -12,7 +12,7 @@
 /* A place in the blocks of one heat of a file. */
 struct pages {
     const struct relations *relations;
-    const struct hot_file *file;
+    struct hot_file *file;
     enum heat heat;
     uint32_t block;
     uint64_t quota_bytes; /* that may still be taken */
@@ -25,8 +25,11 @@ struct pages_batch {
     bool complete; /* false: the file is gone or shorter, or cannot be read */
 };
 
-/* Reads the next few runs of blocks side by side, and waits for them. stays: they are marked as used twice. */
-struct pages_batch pages_read(struct pages *pages, bool stays);
+/*
+ * Reads the next few runs of blocks side by side, and waits for them. stays: they are marked as used twice.
+ * all_fit: neighbors of any heat may be read with them.
+ */
+struct pages_batch pages_read(struct pages *pages, bool stays, bool all_fit);
 /* Marks the remaining blocks as used. They should be cached. */
 void pages_refresh(struct pages *pages);
 

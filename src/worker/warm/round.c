@@ -188,7 +188,7 @@ static bool warmer_read_file(struct warmer *warmer, struct pages *pages)
     for (bool checks = true; warmer->uncached < UNCACHED_MAX && warmer_may_go_on(warmer);) {
         const enum warm_pace usual = warmer->has_readers ? PACE_BESIDE_READERS : PACE_USUAL;
         const int64_t begun_us = clock_boot_us();
-        const struct pages_batch batch = pages_read(pages, !warmer->has_readers);
+        const struct pages_batch batch = pages_read(pages, !warmer->has_readers, !warmer->lacks_memory);
         const int64_t took_us = clock_boot_us() - begun_us;
 
         if (batch.requests == 0)
