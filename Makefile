@@ -7,7 +7,7 @@ $(error raftmgr cannot be built in "$(CURDIR)"$(if $(BUILD), with BUILD="$(BUILD
 	fail if a path contains a space or one of $(UNQUOTED). Move or rename the directory)
 endif
 
-VERSION := 0.9.0
+VERSION := 0.10.0
 PREFIX ?= /usr/local
 ifeq ($(origin CC),default)
 CC := gcc

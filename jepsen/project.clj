@@ -1,4 +1,4 @@
-(defproject raftmgr-jepsen "0.9.0"
+(defproject raftmgr-jepsen "0.10.0"
   :description "Jepsen tests of raftmgr"
   :license {:name "PostgreSQL Licence"}
   :dependencies [[org.clojure/clojure "1.11.1"]

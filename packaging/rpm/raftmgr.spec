@@ -17,7 +17,7 @@
 %global __provides_exclude_from ^%{lib}/raftmgr/
 
 Name:           raftmgr
-Version:        0.9.0
+Version:        0.10.0
 Release:        1%{?dist}
 Summary:        Failover manager for PostgreSQL streaming replication
 Group:          Applications/Databases
@@ -164,6 +164,9 @@ set -- remove
 %{_mandir}/man[158]/*
 
 %changelog
+* Sun Jan 10 2027 The raftmgr developers - 0.10.0-1
+- CHANGELOG.md lists the changes.
+
 * Tue Jan 05 2027 The raftmgr developers - 0.9.0-1
 - CHANGELOG.md lists the changes.
 

@@ -36,7 +36,7 @@ static void describes_a_primary(void)
     CU_ASSERT_STRING_EQUAL(value_of("patroni_xlog_location"), "83886408"); /* 0/5000148 */
     CU_ASSERT_STRING_EQUAL(value_of("patroni_xlog_replayed_location"), "0");
     CU_ASSERT_STRING_EQUAL(value_of("patroni_postgres_state"), "5");
-    CU_ASSERT_STRING_EQUAL(value_of("patroni_version"), "900"); /* 0.9.0 */
+    CU_ASSERT_STRING_EQUAL(value_of("patroni_version"), "1000"); /* 0.10.0 */
     CU_ASSERT_STRING_EQUAL(value_of("raftmgr_lease_left_seconds"), "2.050");
     CU_ASSERT_STRING_EQUAL(value_of("raftmgr_cluster_writable"), "1");
     world.facts.now_us += 2050000;
