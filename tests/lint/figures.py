@@ -1,5 +1,5 @@
 #!/usr/bin/python3 -B
-"""The README's outages, and what it says that an application sees, are the figures of docs/performance.md, rounded."""
+"""The README's first screen has the figures of docs/performance.md, rounded, and no later section repeats an outage."""
 
 import pathlib
 import re
@@ -7,35 +7,48 @@ import sys
 
 ROOT = pathlib.Path(__file__).parent.parent.parent
 ROUNDING_S = 0.0501
-# The ways in which the README gives the time of a failover.
-FAILOVER_TIME = r"Failover in |Failover time:|\| host lost \||unreachable for \d"
+NUMBER = r"\d+(?:\.\d+)?"
+VIRTUAL_MACHINES = rf"a lost host costs ({NUMBER}) s"
+MANAGERS = ("**raftmgr**", "Patroni")
+# For each column of the README: its table in performance.md, the rest of the row's name there, the column of each
+# manager, and which number of the cell it is.
+SOURCES = (
+    ("What an application sees", "", (1, 4), 0),
+    ("What an application sees", "", (2, 5), 0),
+    ("The time until full speed", ", with writes", (0, 2), 1),
+)
 
 
-def outages(page):
-    """The cells of the page's table, by row and column."""
-    section = (ROOT / page).read_text(encoding="utf-8").split("## How long an outage lasts")[1].split("\n## ")[0]
-    head, *rows = ([cell.replace("*", "").strip() for cell in line.split("|")]
-                   for line in re.findall(r"^\| (.*)\|$", section, re.MULTILINE))
-    return {(row[0], column): cell for row in rows for column, cell in zip(head[1:], row[1:])}
+def table(text):
+    """The numbers in each cell of the text's first table, by the row's name without its links."""
+    rows = re.search(r"^\|-.*\n((?:\|.*\n)+)", text, re.MULTILINE)[1]
+    cells = (line.strip("|").split("|") for line in re.sub(r"\[(.*?)\]\(.*?\)", r"\1", rows).splitlines())
+    return {name.strip(): [re.findall(NUMBER, cell) for cell in rest] for name, *rest in cells}
 
 
-def check_application():
-    """Each section with the time of a failover also has the outage on virtual machines through the proxy."""
-    page = (ROOT / "docs/performance.md").read_text(encoding="utf-8")
-    figure = round(float(re.search(r"^\| host lost, \[on virtual machines[^|]*\|[^|]*\| ([\d.]+) ", page, re.MULTILINE)[1]))
-    for section in (ROOT / "README.md").read_text(encoding="utf-8").split("\n## "):
-        shown = set(re.findall(r"an application sees about (\d+) s", section))
-        if (shown or re.search(FAILOVER_TIME, section)) and shown != {str(figure)}:
-            sys.exit(f"figures: README.md, {section.splitlines()[0]}: it must say that an application sees about {figure} s")
+def pairs(readme, page):
+    """Yields the name of each figure, its value in the README, and the measured one."""
+    def measured(heading):
+        return table(page.split(f"# {heading}\n")[1])
+
+    shown = table(readme.partition("\n## ")[0])
+    for event in ("host lost", "switchover"):
+        for index, manager in enumerate(MANAGERS):
+            name = f"{event}: {manager}"
+            for cell, (heading, suffix, columns, place) in zip(shown[name], SOURCES, strict=True):
+                yield name, cell[0], measured(heading)[event + suffix][columns[index]][place]
+    row = next(cells for name, cells in measured("What an application sees").items() if "virtual machines" in name)
+    yield "virtual machines", re.search(VIRTUAL_MACHINES, readme)[1], row[1][0]
 
 
 def main():
-    measured = outages("docs/performance.md")
-    for (event, _), shown in outages("README.md").items():
-        figure = measured.get(("raftmgr", event))
-        if not figure or abs(float(figure) - float(shown)) > ROUNDING_S:
-            sys.exit(f"figures: {event}: README.md has {shown}, but docs/performance.md {figure or 'nothing'}")
-    check_application()
+    readme, page = ((ROOT / name).read_text(encoding="utf-8") for name in ("README.md", "docs/performance.md"))
+    faults = [f"{name}: README.md has {shown}, but docs/performance.md {measured}"
+              for name, shown, measured in pairs(readme, page) if abs(float(shown) - float(measured)) > ROUNDING_S]
+    if re.search(rf"(application sees|outage|costs)[^.\d\n]*{NUMBER} s\b", readme.partition("\n## ")[2]):
+        faults.append("README.md repeats an outage below its first screen")
+    if faults:
+        sys.exit("\n".join(f"figures: {fault}" for fault in faults))
 
 
 if __name__ == "__main__":
