@@ -19,7 +19,6 @@ part() {
 "$RMCTL" debug settings-sample >"$HERE/docs/reference/raftmgr.conf.sample"
 part "$HERE/docs/man/raftmgr.conf.5" settings-manual
 part "$HERE/docs/man/raftmgr.conf.5" postgresql-manual
-part "$HERE/docs/internals/files.md" files
 part "$HERE/docs/reference/events.md" events
 part "$HERE/docs/reference/why.md" reasons
 part "$HERE/docs/reference/waits.md" waits

@@ -291,7 +291,7 @@ static const struct command debug_commands[] = {
     { .name = "postgresql-manual",
       .brief = "PostgreSQL's settings in raftmgr.conf(5)",
       .run = run_debug_manual_postgresql },
-    { .name = "files", .brief = "the tables of docs/internals/files.md", .run = run_debug_files },
+    { .name = "files", .brief = "the files that raftmgr keeps on a host", .run = run_debug_files },
     { .name = "events", .brief = "the table of events in docs/reference/events.md", .run = run_debug_events },
     { .name = "reasons", .brief = "the tables of docs/reference/why.md", .run = run_debug_reasons },
     { .name = "waits", .brief = "the tables of docs/reference/waits.md", .run = run_debug_waits },

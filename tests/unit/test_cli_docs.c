@@ -42,7 +42,6 @@ static void documents(void)
     expect_in_document("docs/reference/raftmgr.conf.sample", settings_sample);
     expect_in_document("docs/man/raftmgr.conf.5", settings_manual);
     expect_in_document("docs/man/raftmgr.conf.5", settings_manual_postgresql);
-    expect_in_document("docs/internals/files.md", reference_files);
     expect_in_document("docs/reference/events.md", reference_events);
     expect_in_document("docs/reference/why.md", reference_reasons);
     expect_in_document("docs/reference/waits.md", reference_waits);

@@ -34,9 +34,13 @@ void reference_events(FILE *out)
     }
 }
 
+/* A meaning that calls a reason normal, and has no further sentence, gives an operator nothing to look up. */
 static void reference_reason(enum why why, FILE *out)
 {
-    fprintf(out, "| `%s` | %s | %s |\n", why_name(why), why_text(why), why_meaning(why));
+    const char *meaning = why_meaning(why);
+
+    if (strncmp(meaning, "normal", strlen("normal")) != 0 || strstr(meaning, ". "))
+        fprintf(out, "| `%s` | %s | %s |\n", why_name(why), why_text(why), meaning);
 }
 
 void reference_reasons(FILE *out)
@@ -102,14 +106,14 @@ static void reference_problem(enum problem_name name, const char *cause, const c
 {
     const struct problem_row *row = problem_row(name);
 
-    fprintf(out, "| `%s` | %s | %s | %s | %s |\n", row->name, problem_severity_name(row->severity),
-            row->course == COURSE_PASSES ? "yes" : "no", cause, remedy);
+    fprintf(out, "| `%s` | %s%s | %s | %s |\n", row->name, problem_severity_name(row->severity),
+            row->course == COURSE_PASSES ? ", passes" : "", cause, remedy);
 }
 
 void reference_problems(FILE *out)
 {
 #define PROBLEM_PART(heading)                                                                                          \
-    fputs("\n## " heading "\n| name | severity | passes | cause | remedy |\n|---|---|---|---|---|\n", out);
+    fputs("\n## " heading "\n| name | severity | cause | remedy |\n---|---|---|---|\n", out);
 #define PROBLEM(id, name, severity, course, kind, offer, cause, remedy)                                                \
     reference_problem(PROBLEM_##id, cause, remedy, out);
 #include "core/problems/problems.def"

@@ -14,7 +14,7 @@ void reference_reasons(FILE *out);
 void reference_repmgr(FILE *out);
 /* One row for each wait, under the headings of wait.def. */
 void reference_waits(FILE *out);
-/* The tables of docs/internals/files.md. */
+/* The files that raftmgr keeps on a host, as tables. */
 void reference_files(FILE *out);
 /* The tables of docs/reference/problems.md. */
 void reference_problems(FILE *out);

@@ -131,20 +131,12 @@ static void manual_row(const struct setting *row, FILE *out)
 void settings_manual(FILE *out)
 {
     const struct setting *row;
-    const char *why;
-    const char *name;
 
     for (size_t i = 0; (row = settings_row(i)); i++) {
         if (settings_heading(i))
             fprintf(out, "%s.Ss %s\n.Bl -tag -width Ds\n", i ? ".El\n" : "", settings_heading(i));
         manual_row(row, out);
     }
-    fputs(".El\n.Ss Parameters of repmgr that do nothing\n.Bl -tag -width Ds -compact\n", out);
-    for (size_t i = 0; (name = settings_repmgr_row(i, &why)); i++)
-        if (*why) {
-            fprintf(out, ".It Ic %s\n", name);
-            print_sentences(why, out);
-        }
     fputs(".El\n", out);
 }
 
