@@ -1,6 +1,6 @@
 /*
  * test_cluster_override.c - an operator's overrides while a failover is open: WRITE_OFF, ACCEPT_LOSS, HOST_OFF. R17,
- * R25, R30; decision 0012.
+ * R25, R30.
  *
  * An override gives up only the data that it names. Every commit that another member may hold is still required, over
  * all small sets. An override that comes late, twice, or after the situation has changed is refused.

@@ -8,7 +8,7 @@
  * During a change the log holds two requirements. Then R must meet {union of S, least k}, not each requirement alone.
  * The reason: walsenders read the new settings one by one. A walsender decides by its own copy of S whether it is
  * synchronous, and by its own copy of k how many of these are enough. So a member of the new S can complete the k of
- * the old requirement (decision 0011; R1 to R3, R23).
+ * the old requirement (R1 to R3, R23).
  *
  * If R meets the requirements, its most advanced directory holds every acknowledged commit. The most advanced one has
  * the greatest (timeline of the last record, LSN on disk). This order is valid for two reasons: each timeline number is

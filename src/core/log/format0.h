@@ -1,5 +1,5 @@
 /*
- * format0.h - reads the log and the snapshots of format 0, with the rules of that format (decision 0020).
+ * format0.h - reads the log and the snapshots of format 0, with the rules of that format (decision 0033).
  *
  * Format 0 begins its bytes with 1, as format 1 does. A log is of format 0 if its FOUND or its snapshot has that
  * layout. All later entries are then read as format 0, until a Raft leader of a newer program appends FORMAT. So no

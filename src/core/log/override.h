@@ -1,6 +1,6 @@
 /*
  * override.h - the overrides that operators can give while a failover is open, and their trace in the agreed state
- * (R17, R25, R30; decision 0012). The rules: rules_override.c.
+ * (R17, R25, R30). The rules: rules_override.c.
  *
  * Each override is a command. It names the token of the FENCE under which it was given.
  *

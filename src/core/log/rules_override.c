@@ -1,6 +1,6 @@
 /*
  * rules_override.c - the overrides of operators while a failover is open: WRITE_OFF, ACCEPT_LOSS, HOST_OFF (R17, R25,
- * R30; decision 0012).
+ * R30).
  *
  * Each override belongs to one FENCE: it names the token of the FENCE, and the next FENCE clears it. NOMINATE risks no
  * data, so it lasts until a node is promoted.

@@ -1,5 +1,5 @@
 /*
- * older_peers.h - keeps a cluster that was founded in format 0 apart from the daemons of that format (decision 0020).
+ * older_peers.h - keeps a cluster that was founded in format 0 apart from the daemons of that format (decision 0033).
  *
  * Such a daemon greets like a newer one, and skips commands that it cannot read. So the newer daemons greet in a way
  * that it refuses, and refuse its greeting. For Raft and for the leases this is a network partition.
