@@ -5,7 +5,7 @@
 docs: $(BUILD)/bin/rmctl ## write the tables of settings, events and reasons into the documents
 	@tools/docs.sh $(BUILD)/bin/rmctl
 
-manual-output: all helpers ## as root: refresh the manual's sample output from real clusters; T=upgrade and T=screenshots on request
+manual-output: all helpers ## as root: refresh the manual's sample output from real clusters; T=logical and T=screenshots on request
 	tests/demo/record $(T)
 
 site: ## build the manual as a static site with a search, in build/site; a broken link fails
