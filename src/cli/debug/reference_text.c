@@ -113,7 +113,7 @@ static void reference_problem(enum problem_name name, const char *cause, const c
 void reference_problems(FILE *out)
 {
 #define PROBLEM_PART(heading)                                                                                          \
-    fputs("\n## " heading "\n| name | severity | cause | remedy |\n---|---|---|---|\n", out);
+    fputs("\n## " heading "\n| name | severity | cause | remedy |\n|---|---|---|---|\n", out);
 #define PROBLEM(id, name, severity, course, kind, offer, cause, remedy)                                                \
     reference_problem(PROBLEM_##id, cause, remedy, out);
 #include "core/problems/problems.def"
