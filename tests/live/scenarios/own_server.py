@@ -1,6 +1,9 @@
 """raftmgrd believes only its own server, wherever conninfo leads."""
 
+import sys
+
 import named_problems
+import renumbering_relay
 from checks import hold, refused
 from helpers.damaged_wal import WAIT_S, Commits
 from helpers.logs import daemon_log
@@ -34,6 +37,16 @@ def start_pooler(node, target, mode):
     return f"host={node.host.address} port={port} user=repmgr dbname=repmgr"
 
 
+def start_renumbering(node, target):
+    """Returns a conninfo for the target's server, whose logins give the number of a process of the node's own server."""
+    port = POOLER_PORT + node.pg_port % 1000
+    number = node.value("SELECT pid FROM pg_stat_activity WHERE backend_type = 'checkpointer'")
+    node.host.start([sys.executable, renumbering_relay.__file__, node.host.address, str(port), target.host.address,
+                     str(target.pg_port), number], "relay.log", group="clients", as_root=True)
+    wait_for("the relay to listen", lambda: node.host.count_in("listening", "relay.log"), WAIT_S)
+    return f"{node.conninfo} port={port} sslmode=disable gssencmode=disable channel_binding=disable"
+
+
 def restart_with(node, conninfo):
     """Restarts the node's daemon with this conninfo."""
     node.stop_daemon()
@@ -54,16 +67,18 @@ def watch(commits, postmasters):
         hold("no data is marked", not any(event in daemon_log(node) for event in ("unpermitted_primary", "wal_damaged")))
 
 
+@variant("conninfo-equal-numbers", "also if a local process has the session's number", {"renumbered": True}, root=True)
 @variant("conninfo-names-pooler", "also behind a pooler on the own host", {"pooler": True})
 @variant("conninfo-names-standby", "also on the primary, which stays the primary", {"on_primary": True})
 @scenario(durability=(), bare=BARE, program="pgbouncer")
-def conninfo_names_primary(stage, _note, on_primary=False, pooler=False):
+def conninfo_names_primary(stage, _note, on_primary=False, pooler=False, renumbered=False):
     """a conninfo that leads to another member's server is named, harms no server, and only has to be corrected"""
     commits = Commits(stage)
     cluster = commits.cluster
     node, other = (commits.primary, commits.standby) if on_primary else (commits.standby, commits.primary)
     postmasters = {one: one.postmaster() for one in (node, other)}
-    restart_with(node, start_pooler(node, other, "transaction") if pooler else other.conninfo)
+    restart_with(node, start_pooler(node, other, "transaction") if pooler else
+                 start_renumbering(node, other) if renumbered else other.conninfo)
     named_problems.wait(commits.witness, "own_login_fails", node, WAIT_S, quotes=["conninfo leads to another server"])
     watch(commits, postmasters)
     hold("the members keep its last conninfo",

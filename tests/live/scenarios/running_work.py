@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -11,6 +12,7 @@ from typing import Any
 from checks import expect, hold, wait_says
 from cluster import Node
 from disturbances import client_session
+from helpers.logs import daemon_log
 from shell import stays, wait_for
 from trial import Trial, scenario
 
@@ -88,6 +90,11 @@ def copy_programs(node: Node, bindir: str) -> str:
     return node.host.path("own") + bindir
 
 
+def update_programs(node: Node) -> None:
+    program = os.path.join(node.settings["pg_bindir"], "postgres")
+    os.replace(shutil.copy(program, program + ".new"), program)
+
+
 @scenario(durability=(), long=True, bare="each host has its own PostgreSQL binaries")
 def restart_awaits_backup(stage: Any, note: Callable[[str], None]) -> None:
     """after an update, a standby is restarted when its base backup has ended, and the primary after its pg_dump"""
@@ -102,8 +109,7 @@ def restart_awaits_backup(stage: Any, note: Callable[[str], None]) -> None:
         backups = {standby: start_base_backup(standby), primary: start_dump(primary)}
         servers = {node: node.postmaster() for node in backups}
         for node in backups:
-            program = os.path.join(node.settings["pg_bindir"], "postgres")
-            os.replace(shutil.copy(program, program + ".new"), program)
+            update_programs(node)
         for node, backup in backups.items():
             name = "a base backup" if node is standby else "a backup by pg_dump"
             wait_says(cluster.witnesses[0], f"{node.name}: {WAITS} {name}, for at most 6 h")
@@ -116,3 +122,20 @@ def restart_awaits_backup(stage: Any, note: Callable[[str], None]) -> None:
             cluster.wait_settled()
     hold("the note has gone", WAITS not in primary.status_text())
     note("an old transaction has delayed nothing")
+
+
+@scenario(durability=(), long=True, bare="each host has its own PostgreSQL binaries")
+def restart_names_no_operator(stage: Any, _note: Callable[[str], None]) -> None:
+    """the events and the logs name no operator for the restarts after an update"""
+    cluster = stage.new_cluster(restart_after_update="always")
+    for node in cluster.data_nodes:
+        node.settings["pg_bindir"] = copy_programs(node, cluster.pg)
+    cluster.found()
+    servers = {node: node.postmaster() for node in cluster.data_nodes}
+    for node in servers:
+        update_programs(node)
+    wait_for("both restarts", lambda: all(node.postmaster() not in (None, pid) for node, pid in servers.items()), 2 * WAIT_S, 0.5)
+    events = cluster.wait_settled().rmctl("cluster", "event", "--event", "raftmgr_restart_order").stdout
+    expect(events, "raftmgr_restart_order")
+    blaming = re.findall(r".*an operator (?!or ).*", "\n".join([events, *map(daemon_log, cluster.nodes)]))
+    hold(f"no text names an operator: {blaming}", not blaming)
