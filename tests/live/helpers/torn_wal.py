@@ -6,7 +6,8 @@ import signal
 
 from checks import wait_says
 from helpers.logs import actions, log_lines
-from place import send
+from place import alive, process_state, send
+from session import Session
 from shell import Failure, run, wait_for
 from trial import FAILOVER_S
 from wal import SmallWalCluster
@@ -23,16 +24,30 @@ KEEPS = "has confirmed commits that the primary lacks"
 CRITICAL = 2
 
 
+def suspend_at_rest(session, pids):
+    """Suspends the processes, unless one is at work. That one might hold a lock which the session needs."""
+    for pid in pids:
+        send(pid, signal.SIGSTOP)
+    wait_for("the signals", lambda: all(not alive(pid) or process_state(pid) == "T" for pid in pids), FAILOVER_S)
+    busy = session.sql(f"SELECT FROM pg_stat_activity WHERE pid = ANY (ARRAY{pids}) AND "
+                       "coalesce(wait_event_type, '') NOT IN ('Activity', 'Client', 'Timeout')")
+    for pid in pids if busy else ():
+        send(pid, signal.SIGCONT)
+    return not busy
+
+
 def tear(primary, standbys, unit=SEGMENT):
     """The standbys get a record up to the end of a segment, or of a page. Nothing flushes the rest."""
     primary.sql("CREATE TABLE IF NOT EXISTS public.marks (n int); SELECT pg_switch_wal()")
     primary.sql("INSERT INTO public.marks VALUES (0)")
     kinds = dict(primary.sql("SELECT pid, backend_type FROM pg_stat_activity"))
     go_on = [pid for pid, kind in kinds.items() if kind == "walsender" or (kind == "walwriter" and unit == PAGE)]
-    others = [str(pid) for pid in primary.postgres_pids() if str(pid) not in go_on]
     length = SEGMENT + 100_000 if unit == SEGMENT else 100_000
-    primary.host.run([*primary.psql("repmgr"), "-c", f"\\! kill -STOP {' '.join(others)}", "-c", "BEGIN", "-c",
-                      f"SELECT pg_logical_emit_message(false, 'live', repeat('x', {length}))"])
+    with Session(primary, "repmgr", FAILOVER_S) as session:
+        others = [pid for pid in primary.postgres_pids() if str(pid) not in go_on and pid != session.pid]
+        wait_for("the other processes to rest", lambda: suspend_at_rest(session, others), FAILOVER_S)
+        session.sql("BEGIN")
+        session.sql(f"SELECT pg_logical_emit_message(false, 'live', repeat('x', {length}))")
 
     def has_part(node):
         for pid in go_on:
