@@ -178,14 +178,20 @@ bool fence_blames_server(const struct fence_error *error)
     return lacks_directory(error);
 }
 
+/*
+ * The expression of an index or of a statistics object can call a function of PostgreSQL, which leaves no line of
+ * context. So ANALYZE is judged like a client, and so is the one function for SQL among the code of VACUUM.
+ */
 bool fence_blames_autovacuum(const struct fence_error *error, bool vacuums)
 {
     static const char cleaners[] =
         " autovacuum vacuum vacuumlazy vacuumparallel heapam pruneheap visibilitymap freespace fsmpage multixact bufmgr"
         " bufpage nbtree nbtpage nbtsearch ginvacuum ginfast ginbtree gistvacuum spgvacuum hash hashovfl hashpage"
         " brin_pageops brin_revmap ";
+    const bool cleans = list_has(vacuums ? cleaners : " autovacuum ", error->file) &&
+                        strcmp(error->function, "gin_clean_pending_list") != 0;
 
-    return fence_blames_server(error) || (kind_of(error->code) != OTHER && list_has(cleaners, error->file)) ||
+    return fence_blames_server(error) || (kind_of(error->code) != OTHER && cleans) ||
            (vacuums && error->code == ERRCODE_OUT_OF_MEMORY);
 }
 

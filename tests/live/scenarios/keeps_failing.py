@@ -127,9 +127,17 @@ TRAPS = {
     "canceled": "PERFORM pg_sleep(60)",
 }
 
+# PostgreSQL puts the body in the place of the call, so no context shows a user's function. Only VACUUM fills the index.
+INLINED = """CREATE FUNCTION inlined(n int) RETURNS bigint IMMUTABLE LANGUAGE sql AS 'SELECT n::bigint';
+    CREATE TABLE analyzed (n int PRIMARY KEY); CREATE TABLE vacuumed (n int) WITH (autovacuum_analyze_threshold = 9999);
+    CREATE INDEX ON analyzed (inlined(n)); CREATE INDEX ON vacuumed USING brin (inlined(n)) WITH (pages_per_range = 1);
+    INSERT INTO analyzed SELECT generate_series(1, 99); INSERT INTO vacuumed SELECT generate_series(1, 2000);
+    CREATE OR REPLACE FUNCTION inlined(n int) RETURNS bigint VOLATILE LANGUAGE sql
+    AS $$ SELECT gin_clean_pending_list('public.analyzed_pkey') + n $$"""
+
 
 def count_autovacuum_errors(node, table):
-    return read_file(node.host.path("log", "postgresql.log")).count(f'automatic analyze of table "app.public.{table}"')
+    return read_file(node.host.path("log", "postgresql.log")).count(f' of table "app.public.{table}"')
 
 
 @scenario(durability=(), root=True, bare=BARE)
@@ -142,13 +150,14 @@ def autovacuum_fails(stage, note):
         for name, trap in TRAPS.items():
             user.sql(f"{function.format(name, 'NULL')}; CREATE TABLE {name} AS SELECT generate_series(1, 99) AS n;"
                      f" CREATE INDEX ON {name} ({name}(n)); {function.format(name, trap)}")
+        user.sql(INLINED)
         for setting in ("autovacuum_naptime = 1", "deadlock_timeout = 100"):
             primary.sql(f"ALTER SYSTEM SET {setting}")
         primary.sql("SELECT pg_reload_conf()")
 
         def all_have_failed():
             user.sql("BEGIN; LOCK canceled; COMMIT")
-            return all(count_autovacuum_errors(primary, name) > 3 for name in TRAPS)
+            return all(count_autovacuum_errors(primary, name) > 3 for name in (*TRAPS, "analyzed", "vacuumed"))
         wait_for("autovacuum to fail often for each table", all_have_failed, 2 * SHOWN_S, 0.5)
         user.sql("DROP TABLE canceled")
     stays("the errors of a user to be no problem", lambda: FAILING not in named_problems.names(witness), 2)
