@@ -113,6 +113,22 @@ static void setting(void)
     CU_ASSERT_STRING_EQUAL(judge(&answer, 26 * HOUR_US, NOW_US), "well");
 }
 
+static void second_repository(void)
+{
+    static const struct {
+        int intervals_h[3];
+        const char *after_100_days;
+    } rows[] = { { { 0 }, "old" }, { { 247, 1000 }, "old" }, { { 672, 744 }, "overdue" }, { { 168, 168 }, "overdue" } };
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct backup_answer answer = daily(2);
+        answer.repositories[answer.repository_count++] = repository_of(2, 2400, rows[i].intervals_h);
+        CU_ASSERT_STRING_EQUAL(judge(&answer, 0, NOW_US), rows[i].after_100_days);
+        answer.repositories[0] = repository_of(1, 3000, rows[0].intervals_h);
+        CU_ASSERT_STRING_EQUAL(judge(&answer, 0, NOW_US), "overdue");
+    }
+}
+
 static void no_answer(void)
 {
     const struct backup_answer late = daily(240), silent = { .tool = "Barman", .error = "down" };
@@ -190,6 +206,7 @@ static const struct unit_test tests[] = {
     { "each schedule is well until its next backup, and not after a week without one", schedules },
     { "neither an empty repository nor a node without a tool has a problem", no_backups },
     { "backup_max_age replaces the limit, but does not hurry a second repository", setting },
+    { "a second repository without a schedule gets only a note, while another has later backups", second_repository },
     { "without an answer nothing is claimed, and after an hour that is a note", no_answer },
     { "a hole is a problem only if it stays", holes },
     { "segments without a commit do not take the end back, but a hole does", end_of_window },

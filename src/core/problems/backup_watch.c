@@ -12,6 +12,7 @@
 #define INTERVALS 6                   /* include a weekend, and not the monthly backups that a retention has left */
 #define SAME_DAY_US (20 * HOUR_US)    /* backups that are closer count as one */
 #define UNSCHEDULED_US (5 * WEEK_US)  /* from the first Sunday of a month to that of the next */
+#define MONTH_MIN_US (27 * DAY_US)    /* a little less than February */
 #define SLACK_US (3 * DAY_US)         /* a backup may be so late */
 #define SOON_US MINUTE_US             /* the pause while something is wrong, so that its repair shows */
 #define EVERY_US (5 * MINUTE_US)      /* the usual one */
@@ -101,6 +102,17 @@ static bool watch_has_newest(const struct backup_answer *answer, const struct ba
     return true;
 }
 
+/* Beside a repository with later backups, one that shows no schedule may be filled by hand, or have only the WAL. */
+static bool watch_may_have_no_job(const struct backup_answer *answer, const struct backup_rhythm *rhythm)
+{
+    const bool is_monthly = rhythm->longest_us > MONTH_MIN_US && rhythm->longest_us < UNSCHEDULED_US + DAY_US;
+
+    for (uint32_t i = 0; i < answer->repository_count && !rhythm->scheduled && !is_monthly; i++)
+        if (answer->repositories[i].rhythm.last_us > rhythm->last_us || answer->repositories[i].error[0])
+            return true;
+    return false;
+}
+
 /* The age is that at the time of the answer, because a backup may have ended since. */
 static void watch_judge_age(const struct backup_watch *watch, const struct backup_repository *repository,
                             int64_t max_age_us, struct backup_problems *problems)
@@ -123,7 +135,7 @@ static void watch_judge_age(const struct backup_watch *watch, const struct backu
                          "%s, but the earlier ones were at most %s apart. Check the backup job, or set backup_max_age "
                          "if its schedule has changed",
                          what.text, duration_text(rhythm->longest_us / 1000).text);
-    else if (age_us > backup_rhythm_limit_us(rhythm))
+    else if (age_us > backup_rhythm_limit_us(rhythm) && !watch_may_have_no_job(&watch->answer, rhythm))
         (void)text_print(problems->overdue, TEXT_SIZE, "%s. Check the backup job", what.text);
     else if (!rhythm->scheduled && age_us > longer(WEEK_US, rhythm->longest_us + SLACK_US + DAY_US))
         (void)text_print(problems->old, TEXT_SIZE,
