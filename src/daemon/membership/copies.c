@@ -43,8 +43,9 @@ bool copies_admit(struct copies *copies, struct manager *manager, const struct n
         (void)text_copy(copy->original, sizeof copy->original, hello->rival_host);
     (void)text_print(ret_reason, size,
                      "two hosts have the identity of %s: the member at %s, and a copy at %s, which is refused. Stop "
-                     "raftmgrd on the copy",
-                     member->name, copy->original, copy->host);
+                     "raftmgrd on the copy%s",
+                     member->name, copy->original, copy->host,
+                     is_second ? "" : ", or restart it there if the member's host is gone for good");
     if (copy->calls.is_proved) {
         copies->told_at_us = now_us;
         manager_problem(manager, SOURCE_COPY, ret_reason);

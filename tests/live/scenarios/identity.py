@@ -185,6 +185,8 @@ def image_spares_primary(stage, _note, same_id=False):
     stays("the primary", lambda: primary.in_recovery() is False, BESIDE_S, 0.5)
     primary.host.kill()
     stays("the primary's address", lambda: primary.peer in str(witness.status()["members"]), BESIDE_S, 0.5)
+    if same_id:
+        named_problems.wait(witness, "member_duplicated", quotes=["or restart it there"])
     primary.boot()
     commits.check(cluster.wait_primary(deadline_s=WAIT_S))
     if same_id:
