@@ -26,14 +26,16 @@
 #define TRIAL_NAME "pgsql_tmp.raftmgr" /* pg_basebackup and pg_rewind pass over it */
 #define NO_FILES (-1)                  /* beside the values of errno */
 #define NO_ANSWER (-2)
+#define NO_SESSION "no new session can begin, because the host has reached its limit of open files"
 #define PROOFS_MAX 32    /* further devices are judged without a proof */
 #define TRIED_IN_ROUND 4 /* so many tablespaces have their turn in a trial, beside the first one of each device */
 #define DEVICES_MAX 32   /* those on further devices are tried each time */
 
-enum { KIND_OWN_FILES, KIND_DISK, KIND_TABLESPACE };
+enum { KIND_OWN_FILES, KIND_DISK, KIND_TABLESPACE, KIND_SESSION };
 static const enum hindrance kinds[DISK_TRIAL_KINDS] = { [KIND_OWN_FILES] = HINDRANCE_OWN_FILES,
                                                         [KIND_DISK] = HINDRANCE_DISK,
-                                                        [KIND_TABLESPACE] = HINDRANCE_TABLESPACE };
+                                                        [KIND_TABLESPACE] = HINDRANCE_TABLESPACE,
+                                                        [KIND_SESSION] = HINDRANCE_SESSION };
 
 /* The background job. While it hangs, the loop reads where it has stopped. */
 struct disk_results {
@@ -285,7 +287,7 @@ static void disk_trial_describe(char text[TEXT_SIZE], enum hindrance kind, const
     char reason[128];
 
     text[0] = '\0';
-    /* That is no fault of the disk. It is named once, and a login shows whether PostgreSQL suffers from it too. */
+    /* That is no fault of the disk. It is named once, and KIND_SESSION or a login shows whether PostgreSQL suffers. */
     if (err_is_shortage(error) && kind != HINDRANCE_OWN_FILES)
         return;
     if (err_is_shortage(error))
@@ -369,7 +371,10 @@ static void disk_trial_find(const struct disk_trial *trial, struct disk_job *job
     if (job->tablespace_is_dead && trial->tablespace_is_needed)
         needed = results->places[HINDRANCE_TABLESPACE].path;
     for (size_t i = 0; i < ARRAY_LEN(kinds); i++) {
-        if (needed && kinds[i] == HINDRANCE_DISK)
+        if (i == KIND_SESSION) /* this limit is the host's, so PostgreSQL has reached it too */
+            (void)text_copy(job->findings[i], TEXT_SIZE,
+                            results->places[HINDRANCE_DISK].error == ENFILE ? NO_SESSION : "");
+        else if (needed && kinds[i] == HINDRANCE_DISK)
             disk_trial_describe(job->findings[i], kinds[i], needed, NO_ANSWER);
         else
             disk_trial_describe(job->findings[i], kinds[i], results->places[kinds[i]].path,

@@ -18,7 +18,7 @@
 
 struct disk_results;
 
-#define DISK_TRIAL_KINDS 3 /* of hindrances */
+#define DISK_TRIAL_KINDS 4 /* of hindrances */
 
 /* A kind of work that the disk of a job does not do. */
 struct disk_standstill {

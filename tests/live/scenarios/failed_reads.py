@@ -58,6 +58,8 @@ def no_descriptors(stage, note, statement="CHECKPOINT"):
     note(str(named_problems.names(witness)))
     hold("the error is quoted", "Too many open files in system" in said)
     cluster.wait_primary(not_node=primary, deadline_s=2 * SHOWN_S)
+    why = " ".join(witness.rmctl("why").stdout.split())
+    hold(f"the failover has waited for no stall or crash: {why}", statement == "CHECKPOINT" or "a fault of its host" in why)
     check_blameless(witness, 3)
     os.remove(primary.host.path("short"))
     cluster.wait_settled()

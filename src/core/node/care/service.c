@@ -48,7 +48,7 @@ static bool service_needs_restart(const struct node_turn *turn, int64_t patience
                  (pg->login == LOGIN_NO_SHARED || (pg->login == LOGIN_LACKS && pg->broken_library[0]));
 
     if ((service->report.hindered & (HINDERED(SESSION) | HINDERED(DISK))) != HINDERED(SESSION) || service->restarted ||
-        service->held & HINDERED(SESSION) || (pg->login == LOGIN_LACKS && !cures) ||
+        (service->held | service->told) & HINDERED(SESSION) || (pg->login == LOGIN_LACKS && !cures) ||
         (service->restarted_us != 0 && turn->now_us - service->restarted_us < RESTART_EVERY_US))
         return false;
     if (pg->state != PG_PRIMARY || cures)
@@ -83,7 +83,8 @@ void node_keep_serving(struct node_turn *turn)
     if (turn->plan->restart || !cluster_is_primary(cluster, view->node_id) || view->pg.state != PG_PRIMARY)
         return;
     uint32_t forced = hindrances_with_remedy(REMEDY_FAILOVER) | service->tried;
-    if (service->restarted)
+    /* A server that can open no file can neither start nor stop in good order. The trial of the disks tells that. */
+    if (service->restarted || service->told & HINDERED(SESSION))
         forced |= HINDERED(SESSION);
     turn->plan->asks = service_list_due(turn, patience_us);
     if (turn->plan->asks & forced)

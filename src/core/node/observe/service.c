@@ -287,10 +287,12 @@ static uint32_t service_find_all(struct node_view *view, const struct cluster *c
 
 /* For so long a primary keeps a finding to itself. Temporary files fill a disk for a moment, and so do clients a
  * server. A standby that hangs leaves the synchronous set after failure_timeout. */
-static int64_t service_patience_us(const struct cluster *cluster, const struct pg_status *pg, enum hindrance kind)
+static int64_t service_patience_us(const struct cluster *cluster, const struct node_view *view, enum hindrance kind)
 {
+    const struct pg_status *pg = &view->pg;
     bool passes = kind == HINDRANCE_DISK || kind == HINDRANCE_TABLESPACE || kind == HINDRANCE_OWN_FILES ||
-                  kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN || kind == HINDRANCE_WAITING;
+                  kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN || kind == HINDRANCE_WAITING ||
+                  (kind == HINDRANCE_SESSION && view->service.told & HINDERED(SESSION));
 
     if ((kind == HINDRANCE_LOGIN || kind == HINDRANCE_OWN_LOGIN) && pg->login == LOGIN_HANGS)
         return kind == HINDRANCE_LOGIN ? HUNG_LOGIN_US : SLOW_LOGIN_US;
@@ -453,7 +455,7 @@ void service_observe(struct node_view *view, const struct cluster *cluster, int6
         /* A wait counts only up to the newest status. Any one status may show a commit in transit, and it grows old
          * while the daemon waits for a disk. */
         int64_t known_us = i == HINDRANCE_WAITING && !pg->from_files ? pg->at_us : now_us;
-        if (is && (!primary || known_us - finding->since_us >= service_patience_us(cluster, pg, i)))
+        if (is && (!primary || known_us - finding->since_us >= service_patience_us(cluster, view, i)))
             service->report.hindered |= 1U << i;
     }
     if ((!primary && pg->state != PG_STANDBY) || cluster->operation.kind != OPERATION_NONE || !view->hello)
