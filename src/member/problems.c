@@ -408,6 +408,8 @@ void manager_list_problems(const struct manager *manager, struct problems *ret_p
     else if (manager->node.staleness.given_up)
         problems_add(problems, PROBLEM_STANDBY_STALE,
                      "its replay has held commits up, so it fails the health checks for reads until it has caught up");
+    if (pg->state == PG_STANDBY && pg->replay_blocked)
+        problems_add(problems, PROBLEM_REPLAY_AWAITS_QUERY, "its replay waits for a query that conflicts");
     if (manager->stopped_pid != 0)
         problems_add(problems, PROBLEM_STANDBY_PROCESS_STOPPED,
                      "its WAL receiver or startup process (%" PRId32 ") was stopped by a signal or a debugger",

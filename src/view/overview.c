@@ -470,6 +470,16 @@ static void overview_note_failovers(struct overview *overview)
                   moment_text(first_us).text);
 }
 
+/* Two notes travel in reports for the sake of a decision. */
+static bool overview_shows_note(const struct overview *overview, const struct problem *problem)
+{
+    if (problem->name != PROBLEM_REPLAY_AWAITS_QUERY)
+        return problem->kind == PROBLEM_KIND_NOTE && problem->name != PROBLEM_RUNNING_WORK;
+    const struct member *member = cluster_member(overview->cluster, overview->cluster->primary.node_id);
+    const struct report *primary = status_fresh(overview->facts, member);
+    return primary && primary->service.hindered & HINDERED(REPLAY);
+}
+
 static void overview_add_notes(struct overview *overview)
 {
     const struct record *failure = jobs_find_failure(overview->cluster, overview->facts->wall_us);
@@ -493,8 +503,7 @@ static void overview_add_notes(struct overview *overview)
                       "program can confirm commits in a standby's name. Set \"fence_module = on\" in its raftmgr.conf",
                       row->member->name);
         for (uint32_t at = 0; at < count; at++)
-            if (row->last->problems.list[at].kind == PROBLEM_KIND_NOTE &&
-                row->last->problems.list[at].name != PROBLEM_RUNNING_WORK &&
+            if (overview_shows_note(overview, &row->last->problems.list[at]) &&
                 !overview_is_repeated(overview->facts, row->member, &row->last->problems.list[at]))
                 notes_add_problem(&overview->notes, label_of("%s: ", row->member->name).text,
                                   &row->last->problems.list[at], row->member->name);

@@ -138,6 +138,30 @@ static void replay_that_holds_commits_is_given_up(void)
     CU_ASSERT_EQUAL(hangs_after(1, busy.end.at - busy.walsenders[0].replayed.at, 0), -1);
 }
 
+static void replay_gets_time_for_a_conflict(void)
+{
+    static struct report standby;
+
+    begin_busy();
+    (void)text_copy(busy.walsenders[0].name, sizeof busy.walsenders[0].name, cluster.members[1].name);
+    view.reports[1] = &standby;
+    problems_add(&standby.problems, PROBLEM_REPLAY_AWAITS_QUERY, "a query");
+    CU_ASSERT_EQUAL(hangs_after(5, 0, 1000), -1);
+    standby.problems.count = 0; /* a status query may miss the wait */
+    CU_ASSERT_EQUAL(hangs_after(29, 0, 1000), -1);
+    CU_ASSERT(hangs_after(6, 0, 1000) > 0);
+    busy.walsenders[0].replayed = busy.end;
+    CU_ASSERT(hangs_after(20, 0, 4) > 10000); /* the next standstill is no conflict */
+}
+
+static void strict_gives_no_replay_up(void)
+{
+    begin_busy();
+    cluster.policy.durability = DURABILITY_STRICT;
+    CU_ASSERT(hangs_after(60, 0, 1000) == -1 && node_find_held_replay(&view));
+    CU_ASSERT_EQUAL(view.replies[0].replay.given_up_at_us, 0);
+}
+
 static void other_replay_may_stand_still(void)
 {
     static const struct {
@@ -164,6 +188,8 @@ static void other_replay_may_stand_still(void)
 
 static const struct unit_test tests[] = {
     { "replay that holds commits up is given up", replay_that_holds_commits_is_given_up },
+    { "replay gets the time in which PostgreSQL ends a conflict by default", replay_gets_time_for_a_conflict },
+    { "strict gives no replay up", strict_gives_no_replay_up },
     { "other replay may stand still", other_replay_may_stand_still },
     { "only a standby that owes a reply is watched closely", only_a_standby_that_owes_a_reply_is_watched_closely },
     { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },

@@ -20,6 +20,7 @@ static const enum problem_name sought_names[] = {
     PROBLEM_MODULE_OUTDATED,
     PROBLEM_OLD_DATA_INSIDE,
     PROBLEM_RECEIVER_FAILS,
+    PROBLEM_REPLAY_AWAITS_QUERY,
     PROBLEM_REPLAY_HELD_COMMITS,
     PROBLEM_SLOT_ON_STANDBY,
     PROBLEM_SOURCE_IS_STANDBY,
@@ -47,8 +48,9 @@ static const enum problem_name sought_names[] = {
 /*
  * No code looks for OTHER or NOTE, and UPSTREAM has a place for each other member instead. The only problem of SETTINGS
  * is listed above. ARCHIVE and UNARCHIVED share a place, because only a primary has one and only a standby the other.
+ * So do REPLAY_HELD_COMMITS and REPLAY_AWAITS_QUERY.
  */
-_Static_assert((PROBLEM_KINDS - 5) + (MEMBERS_MAX - 1) + ARRAY_LEN(sought_names) <= PROBLEMS_MAX,
+_Static_assert((PROBLEM_KINDS - 5) + (MEMBERS_MAX - 1) + (ARRAY_LEN(sought_names) - 1) <= PROBLEMS_MAX,
                "all problems that code looks for must fit into a report");
 
 /* PROBLEM_KIND_LOGIN is none: a failover needs no login. */

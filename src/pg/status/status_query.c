@@ -102,10 +102,13 @@
     ", application_name), E'\\n' ORDER BY pid) FROM pg_stat_get_progress_info('BASEBACKUP')"                           \
     " JOIN activity USING (pid) WHERE param1 IS NOT NULL)"
 #define BACKUP_PHASE_CHECKPOINT 1
-/* Tells the oldest commit that waits for a standby from later ones. Without track_activities there is no xact_start. */
+/*
+ * Tells the oldest commit that waits for a standby from later ones. All transactions of one query string have the same
+ * xact_start, without track_activities there is none, and COMMIT PREPARED has no transaction ID.
+ */
 #define STATUS_WAITING                                                                                                 \
-    "CASE WHEN NOT r THEN (SELECT coalesce((extract(epoch FROM min(xact_start)) " US                                   \
-    ", min(backend_xid::text::bigint), min(pid)) FROM activity WHERE wait_event = 'SyncRep') END"
+    "CASE WHEN NOT r THEN (SELECT coalesce((extract(epoch FROM min(xact_start)) " US ", min(pid))"                     \
+    " + coalesce(min(backend_xid::text::bigint), 0) FROM activity WHERE wait_event = 'SyncRep') END"
 /* Three columns: only reserved connections are left, a client has just been active, a commit waits for a standby. */
 #define STATUS_CLIENTS                                                                                                 \
     "CASE WHEN NOT r THEN (SELECT count(*) >= current_setting('max_connections')::int"                                 \

@@ -1,13 +1,16 @@
 """With quorum, commits resume whichever position of a standby they wait for. Replay that holds no commit up costs nothing."""
 
 import contextlib
+import os
 import signal
 import threading
+import time
 
 import named_problems
 from checks import hold
 from helpers.host_faults import HTTP, primary_check, set_parameter
 from helpers.stops import WAIT_S, process_of, run_session
+from patience import STANDBY_HELD
 from session import Session
 from shell import ms, now_us, stays, wait_for
 from trial import scenario, variant
@@ -37,9 +40,9 @@ def suspended(node, kind):
         node.host.signal(pid, signal.SIGCONT)
 
 
-def begin_commit(session):
+def begin_commit(session, statement=COMMIT):
     """Returns the thread that waits for a commit in this session."""
-    thread = threading.Thread(target=session.sql, args=[COMMIT], daemon=True)
+    thread = threading.Thread(target=session.sql, args=[statement], daemon=True)
     thread.start()
     return thread
 
@@ -114,4 +117,42 @@ def held_replay_is_spared(trial):
     all_stays()
     hold("the query still runs", report.poll() is None)
     standby.sql(f"SELECT pg_terminate_backend({pid})")
+    trial.no_failover()
+
+
+@scenario(root=True, fresh=True, bare=BARE, stall_timeout="8s", **HTTP)
+def conflict_costs_no_standby(trial):
+    """a user's commit with remote_apply waits for a query that PostgreSQL cancels later: the others keep their standby"""
+    primary, standby, witness = trial.primary, trial.standbys[0], trial.cluster.witnesses[0]
+    set_parameter(standby, "max_standby_streaming_delay = 14s")
+    with Session(primary, timeout_s=WAIT_S) as session:
+        session.sql("SET synchronous_commit = remote_apply; CREATE TABLE public.report (n int)")
+        run_session(standby, "SELECT count(*), pg_sleep(60) FROM public.report")
+        trial.fault(now_us())
+        commit = begin_commit(session, "DROP TABLE public.report")
+        named_problems.wait(witness, "replay_awaits_query", standby)
+        while commit.is_alive():
+            hold("the standby keeps its role and its readers", is_synchronous(primary) and read_check(standby) == "200")
+            commit.join(0.5)
+    hold("the commit has waited for the replay", standby.value("SELECT to_regclass('public.report') IS NULL", database="app") == "t")
+    trial.no_failover()
+
+
+@scenario(root=True, fresh=True, bare=BARE, patient=STANDBY_HELD, stall_timeout="6s")
+def script_awaits_no_replay(trial):
+    """many commits of one query string wait for a slow standby's flush: its paused replay is not blamed"""
+    primary, standby, witness = trial.primary, trial.standbys[0], trial.cluster.witnesses[0]
+    commits = 300
+    standby.sql("SELECT pg_wal_replay_pause()")
+    receiver = process_of(standby, "walreceiver")
+    trial.fault(now_us())
+    with Session(primary, timeout_s=WAIT_S) as session:
+        script = begin_commit(session, f"BEGIN; {COMMIT}; COMMIT;" * commits)
+        while script.is_alive():
+            os.kill(receiver, signal.SIGSTOP)
+            time.sleep(0.04)    # the latency of its disk
+            os.kill(receiver, signal.SIGCONT)
+            time.sleep(0.001)
+    hold("the standby was not given up", is_synchronous(primary) and "replay_held_commits" not in named_problems.names(witness))
+    standby.sql("SELECT pg_wal_replay_resume()")
     trial.no_failover()

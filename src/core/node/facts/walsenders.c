@@ -7,6 +7,7 @@
 #define REPLAY_SHOWS_US 1500000   /* a standby whose replay advances has said so by then */
 #define NEXT_COMMIT_US 3000000    /* it takes a few queries to see that the next commit waits for replay too */
 #define READERS_NOTICE_US 2000000 /* for a load balancer's next health check */
+#define CONFLICT_US 35000000      /* the default of max_standby_streaming_delay, and the time to cancel a query */
 #define CHANGE_US 4000000         /* to notice the wait, and to change the synchronous set */
 
 const struct walsender_reply *node_find_reply(const struct node_view *view, const struct walsender_status *walsender)
@@ -35,7 +36,7 @@ static bool walsender_owes_flush(const struct node_view *view, const struct clus
            view->pg.at_us - reply->owed_since_us >= assess_current_us(cluster);
 }
 
-/* Long records, a query that conflicts and a short pause stop replay too. So it gets most of stall_timeout. */
+/* Long records and a short pause stop replay too. So it gets most of stall_timeout. */
 static int64_t walsender_replay_limit_us(const struct cluster *cluster)
 {
     const int64_t stall_us = policy_stall_us(&cluster->policy);
@@ -48,6 +49,14 @@ int64_t node_replay_patience_us(const struct cluster *cluster)
     const int64_t limit_us = walsender_replay_limit_us(cluster);
 
     return limit_us - (limit_us / 4 < READERS_NOTICE_US ? limit_us / 4 : READERS_NOTICE_US);
+}
+
+/* Any user can begin such a conflict, which PostgreSQL ends by itself. It must not cost the others their standby. */
+int64_t node_replay_respite_us(const struct cluster *cluster, const struct replay_watch *watch)
+{
+    const int64_t patience_us = node_replay_patience_us(cluster);
+
+    return watch->awaits_query && patience_us < CONFLICT_US ? CONFLICT_US - patience_us : 0;
 }
 
 static bool walsender_owes_replay(const struct node_view *view, const struct cluster *cluster,

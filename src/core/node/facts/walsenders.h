@@ -18,6 +18,8 @@ bool node_walsender_replies(const struct node_view *view, const struct cluster *
                             const struct walsender_status *walsender);
 /* How long a replay may hold commits up before it is given up. Its readers get a moment more, and then it hangs. */
 int64_t node_replay_patience_us(const struct cluster *cluster);
+/* How much longer this replay may do so. */
+int64_t node_replay_respite_us(const struct cluster *cluster, const struct replay_watch *watch);
 /* Returns a walsender whose standby's replay keeps commits with remote_apply from returning, or NULL. */
 const struct walsender_status *node_find_held_replay(const struct node_view *view);
 

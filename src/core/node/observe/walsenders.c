@@ -37,6 +37,14 @@ static void observe_waiting_commit(struct waiting_commit *commit, const struct p
         commit->flushed_at_us = seen->at_us;
 }
 
+static bool observe_conflict(const struct node_view *view, const struct cluster *cluster, const char *name)
+{
+    const struct member *member = cluster_member_by_name(cluster, name);
+    const struct report *report = member ? view->reports[member - cluster->members] : NULL;
+
+    return report && problems_named(&report->problems, PROBLEM_REPLAY_AWAITS_QUERY);
+}
+
 /* The time goes on from one waiting commit to the next, because clients may cancel theirs after a timeout. */
 static struct replay_watch observe_replay(const struct node_view *view, const struct cluster *cluster,
                                           const struct walsender_status *walsender, int64_t at_us)
@@ -57,7 +65,10 @@ static struct replay_watch observe_replay(const struct node_view *view, const st
     watch.held_at_us = at_us;
     if (watch.holds_since_us == 0)
         watch.holds_since_us = at_us;
-    if (watch.given_up_at_us == 0 && at_us - watch.holds_since_us >= node_replay_patience_us(cluster))
+    watch.awaits_query = watch.awaits_query || observe_conflict(view, cluster, walsender->name);
+    /* With strict, commits would keep waiting for it, so its readers miss none. */
+    if (watch.given_up_at_us == 0 && cluster->policy.durability != DURABILITY_STRICT &&
+        at_us - watch.holds_since_us >= node_replay_patience_us(cluster) + node_replay_respite_us(cluster, &watch))
         watch.given_up_at_us = at_us;
     return watch;
 }

@@ -45,6 +45,7 @@ static struct wait waiting_find_hindered(const struct node_view *view, const str
 {
     uint32_t hindered = view->service.report.hindered & ~view->service.report.spared;
     const struct walsender_status *held = node_find_held_replay(view);
+    const struct replay_watch *replay = held ? &node_find_reply(view, held)->replay : NULL;
 
     if (hindered & HINDERED(STALL))
         return stall_find_wait(view, cluster, now_us);
@@ -56,8 +57,8 @@ static struct wait waiting_find_hindered(const struct node_view *view, const str
         if ((view->service.held & hindrances_with_harm(HARM_SOME)) >> i & 1 && kind == WAIT_HOST_FAULT &&
             !stall_clients_commit(view, cluster, 0, now_us))
             return (struct wait){ .kind = WAIT_LESSER_FAULT };
-        if (held && (i == HINDRANCE_WAITING || i == HINDRANCE_REPLAY))
-            since_us = node_find_reply(view, held)->replay.holds_since_us;
+        if (replay && (i == HINDRANCE_WAITING || i == HINDRANCE_REPLAY))
+            since_us = replay->holds_since_us + node_replay_respite_us(cluster, replay);
         else if (since_us < view->stall.committed_at_us)
             since_us = view->stall.committed_at_us;
         struct wait wait = wait_since(kind, &cluster->policy, since_us);

@@ -20,6 +20,7 @@ struct replay_watch {
     int64_t holds_since_us; /* the first query since that last grew in which a commit waited for it; 0: none */
     int64_t held_at_us;     /* the last such query */
     int64_t given_up_at_us; /* when that had lasted too long; 0: never, or the replay has caught up since */
+    bool awaits_query;      /* the standby has reported a query that conflicts, since `replayed` last grew */
 };
 
 /* When a walsender of this node's server last received a reply from its standby. */
