@@ -66,6 +66,15 @@ install_patroni() {
     [ -z "${PATRONI_SOURCE-}" ] || tar -cC "$PATRONI_SOURCE" patroni | on "$1" "tar -xC /opt/patroni/lib/python3*/site-packages"
 }
 
+# Prints the version of Patroni that the hosts run.
+patroni_version() {
+    if [ "$version" = 4 ] && [ -n "${PATRONI_SOURCE-}" ]; then
+        sed -n "s/^__version__ = '\(.*\)'$/\1/p" "$PATRONI_SOURCE/patroni/version.py"
+    else
+        echo "$version"
+    fi
+}
+
 # The watchdog is off, because it would reset the machine that runs the test.
 print_config() {
     local tls='' bootstrap='initdb: [no-sync, encoding: UTF8]' password=', password: secret-super' sockets=.. login=md5
