@@ -134,7 +134,7 @@ def conflict_costs_no_standby(trial):
         while commit.is_alive():
             hold("the standby keeps its role and its readers", is_synchronous(primary) and read_check(standby) == "200")
             commit.join(0.5)
-    hold("the commit has waited for the replay", standby.value("SELECT to_regclass('public.report') IS NULL", database="app") == "t")
+    hold("the commit has waited for the replay", not standby.sql("SELECT 1 FROM pg_class WHERE relname = 'report'", "app"))
     trial.no_failover()
 
 
