@@ -69,6 +69,13 @@ static bool process_has_failed(const struct fence_error *error)
     return MyBackendType != B_BG_WORKER || worker_has_failed(error);
 }
 
+/* PostgreSQL 13 has one message for both. */
+static bool checkpoint_has_ended(const char *format)
+{
+    return fence_begins_with(format, "checkpoint complete") || fence_begins_with(format, "restartpoint complete") ||
+           fence_begins_with(format, "%s complete: wrote");
+}
+
 void fence_background_note(const struct fence_error *error)
 {
     if ((int)MyBackendType >= FENCE_PROCESS_ROWS || process_is_watched_elsewhere())
@@ -78,8 +85,7 @@ void fence_background_note(const struct fence_error *error)
         (void)snprintf(row->name, sizeof row->name, "%.*s", NAMEDATALEN - 1,
                        MyBgworkerEntry ? MyBgworkerEntry->bgw_type : GetBackendTypeDesc(MyBackendType));
         fence_streak_add(&row->streak, error, true);
-    } else if (MyBackendType == B_CHECKPOINTER && (fence_begins_with(error->format, "checkpoint complete") ||
-                                                   fence_begins_with(error->format, "restartpoint complete"))) {
+    } else if (MyBackendType == B_CHECKPOINTER && checkpoint_has_ended(error->format)) {
         row->streak.count = 0;
     }
 }
