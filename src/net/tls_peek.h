@@ -6,7 +6,10 @@
 
 #include "base/base.h"
 
-/* ssl: of PQsslStruct(). Returns as recv() with MSG_PEEK does: 0 at the end, and -1 with EAGAIN if nothing waits. */
+/*
+ * ssl: of PQsslStruct(). Returns as recv() with MSG_PEEK does: 0 at the end, and -1 with EAGAIN if nothing waits.
+ * ENOSYS: libpq's library for TLS cannot be reached.
+ */
 [[nodiscard]] ssize_t tls_peek(void *ssl, void *bytes, int size);
 
 #endif

@@ -48,13 +48,16 @@ enum clear_password clear_password_look(PGconn *connection)
 {
     uint8_t bytes[4096];
 
-    if (PQstatus(connection) != CONNECTION_AWAITING_RESPONSE)
+    /* A server that encrypts with GSSAPI has proved itself to Kerberos, and its messages cannot be read here. */
+    if (PQstatus(connection) != CONNECTION_AWAITING_RESPONSE || PQgssEncInUse(connection))
         return CLEAR_PASSWORD_NO;
     const ssize_t length = PQsslInUse(connection)
                                ? tls_peek(PQsslStruct(connection, "OpenSSL"), bytes, sizeof bytes)
                                : recv(PQsocket(connection), bytes, sizeof bytes, MSG_PEEK | MSG_DONTWAIT);
     if (length < 0 && errno == EAGAIN)
         return CLEAR_PASSWORD_WAIT;
+    if (length < 0 && errno == ENOSYS)
+        return CLEAR_PASSWORD_ASKED;
     return length > 0 && login_may_ask_in_clear(bytes, (size_t)length, (size_t)length == sizeof bytes)
                ? CLEAR_PASSWORD_ASKED
                : CLEAR_PASSWORD_NO;
