@@ -1,4 +1,7 @@
 /* test_protection.c - what a login demands of a server, and what pg_hba.conf allows. */
+#include <errno.h>
+#include <unistd.h>
+
 #include "core/trust/protection.h"
 #include "pg/connections/known_servers.h"
 #include "pg/files/hba_match.h"
@@ -103,17 +106,23 @@ static bool becomes(const char *given, const char *wanted)
     return strcmp(conninfo, wanted ? wanted : given) == 0;
 }
 
+/* libpq fails on a root certificate that is a directory, and /nonexistent is the home of some users. */
+static void no_file_cannot_be_created(void)
+{
+    CU_ASSERT(access(CONNINFO_NO_FILE, F_OK) < 0 && errno == ENOTDIR);
+}
+
 static void demands_never_weaken_or_override_a_choice(void)
 {
     known_servers_use("");
     known_server_note(SERVERS_OF_MEMBERS, "host=db1 user=repmgr", PROVED);
     known_server_note(SERVERS_OF_MEMBERS, "postgresql://db2:5433/repmgr", ENCRYPTED);
-    CU_ASSERT(becomes("host=db1 port=5432", "host=db1 port=5432 sslmode=require sslrootcert=/nonexistent "
+    CU_ASSERT(becomes("host=db1 port=5432", "host=db1 port=5432 sslmode=require sslrootcert=/dev/null/none "
                                             "channel_binding=require gssencmode=disable"));
     CU_ASSERT(becomes("host=db1 sslmode=verify-full",
                       "host=db1 sslmode=verify-full channel_binding=require gssencmode=disable"));
     CU_ASSERT(
-        becomes("host=db2 port=5433 sslmode=allow", "host=db2 port=5433 sslmode=require sslrootcert=/nonexistent"));
+        becomes("host=db2 port=5433 sslmode=allow", "host=db2 port=5433 sslmode=require sslrootcert=/dev/null/none"));
     CU_ASSERT(becomes("host=db2 port=5433 sslrootcert=/ca", "host=db2 port=5433 sslrootcert=/ca sslmode=require"));
     CU_ASSERT(becomes("host=db2 port=5433 sslmode=require", NULL));
     CU_ASSERT(becomes("host=db1 channel_binding=prefer", NULL));
@@ -124,6 +133,7 @@ static void demands_never_weaken_or_override_a_choice(void)
 }
 
 static const struct unit_test tests[] = {
+    { "nobody can create the path that stands for no certificate", no_file_cannot_be_created },
     { "only a member's report lowers the demand", only_a_members_report_lowers_the_demand },
     { "a silent stranger must prove itself", a_silent_stranger_must_prove_itself_unless_it_is_followed },
     { "the own level rises by a login, and falls by the files", the_own_level_rises_by_a_login_and_falls_by_the_files },

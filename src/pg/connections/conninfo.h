@@ -13,8 +13,9 @@
 /* After so long the two ends of a replication connection between nodes give each other up. */
 #define CONNINFO_SILENCE "10s"
 #define CONNINFO_SENDER_TIMEOUT "-c wal_sender_timeout=" CONNINFO_SILENCE
-/* For a key that must name no file. libpq replaces an empty path by that in ~/.postgresql. */
-#define CONNINFO_NO_FILE "/nonexistent"
+/* For a key that must name no file: nobody can create this one. libpq replaces an empty path by that in ~/.postgresql.
+ */
+#define CONNINFO_NO_FILE "/dev/null/none"
 
 struct conninfo_facts {
     char host[CONNINFO_SIZE]; /* as given; empty: libpq's default */
