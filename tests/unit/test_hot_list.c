@@ -1,4 +1,10 @@
 /* test_hot_list.c - the list of hot pages names only relations, and the limits of memory are found in both cgroups. */
+#include <sched.h>
+#include <sys/mount.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
 #include "base/file.h"
 #include "unit.h"
 #include "worker/warm/host.h"
@@ -152,11 +158,48 @@ static void finds_pages_of_others(void)
     CU_ASSERT_EQUAL(warm_host_memory(root).unclaimed_bytes, 2224);
 }
 
+static bool sees_new_page(const char *root)
+{
+    static const char page[8192];
+    const struct relations relations = { .data_directory = root, .block_bytes = sizeof page };
+    const struct relation_file file = { 1663, 5, 16384, 0, 0 };
+    const struct path path = relations_path(&relations, &file);
+
+    if (file_make_parents(path.text, 0700, NULL) < 0 || file_write(path.text, page, sizeof page, 0600, NULL) < 0)
+        return false;
+    const struct residence *residence = relations_look(&relations, &file);
+    return residence->any && residence->cached[0];
+}
+
+static void sees_through_an_overlay(void)
+{
+    char root[PATH_SIZE];
+    int status = 0;
+
+    CU_ASSERT_EQUAL(file_make_directory(unit_path(root, sizeof root, "overlay"), 0700, NULL), 0);
+    CU_ASSERT(sees_new_page(root));
+    (void)fflush(NULL);
+    const pid_t pid = fork();
+    if (pid == 0) {
+        if (unshare(CLONE_NEWNS) < 0 || mount(NULL, "/", NULL, MS_REC | MS_PRIVATE, NULL) < 0 ||
+            mount("disk", root, "tmpfs", 0, NULL) < 0 || chdir(root) < 0 || mkdir("lower", 0700) < 0 ||
+            mkdir("upper", 0700) < 0 || mkdir("work", 0700) < 0 ||
+            mount("layers", root, "overlay", 0, "lowerdir=lower,upperdir=upper,workdir=work") < 0)
+            _exit(2);
+        _exit(!sees_new_page(root));
+    }
+    CU_ASSERT_FATAL(waitpid(pid, &status, 0) == pid && WIFEXITED(status));
+    if (WEXITSTATUS(status) == 2)
+        unit_skip("nothing can be mounted here");
+    CU_ASSERT_NOT_EQUAL(WEXITSTATUS(status), 1);
+}
+
 static const struct unit_test tests[] = {
     { "a file travels with the highest heat of each block, and a damaged one is refused", keeps_the_highest_heat },
     { "the list has a limit", has_a_limit },
     { "missing neighbors of any heat share a request, unless memory is short", reads_neighbors_together },
     { "only the files of permanent relations are found", finds_only_relations },
+    { "a cached page is seen, also through an overlay file system", sees_through_an_overlay },
     { "the least memory of the host and its control groups counts", finds_limits_of_memory },
     { "pages that other control groups have in active use are told apart", finds_pages_of_others },
 };

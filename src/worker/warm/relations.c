@@ -3,9 +3,11 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/magic.h>
 #include <stdlib.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
+#include <sys/statfs.h>
 #include <unistd.h>
 
 #include "base/file.h"
@@ -130,6 +132,19 @@ int relations_open_file(const struct relations *relations, const struct relation
     return fd;
 }
 
+/* The pages of an overlay belong to the file below it, which mincore() sees, but cachestat() does not. */
+static bool is_on_overlay(int fd, dev_t device)
+{
+    static dev_t known; /* on NFS, each question would go to the server */
+    static bool is_overlay;
+    struct statfs found;
+
+    if (device != known)
+        is_overlay = fstatfs(fd, &found) == 0 && found.f_type == OVERLAYFS_SUPER_MAGIC;
+    known = device;
+    return is_overlay;
+}
+
 const struct residence *relations_look(const struct relations *relations, const struct relation_file *file)
 {
     static struct residence residence;
@@ -144,7 +159,7 @@ const struct residence *relations_look(const struct relations *relations, const 
         return &residence;
     const uint64_t whole = (uint64_t)status.st_size / relations->block_bytes;
     residence.blocks = whole < RELATION_BLOCKS_MAX ? (uint32_t)whole : RELATION_BLOCKS_MAX;
-    if (linux_cached_pages(fd) == 0) /* mincore() would look each page up */
+    if (linux_cached_pages(fd) == 0 && !is_on_overlay(fd, status.st_dev)) /* mincore() would look each page up */
         return &residence;
     /* The mapping is never touched, so a file that shrinks meanwhile causes no signal. */
     const size_t bytes = (size_t)residence.blocks * relations->block_bytes;
