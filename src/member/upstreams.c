@@ -186,8 +186,9 @@ void manager_list_refusals(const struct manager *manager, struct problems *probl
             continue;
         }
         refusal.count = refusal.unlisted = 0;
-        problems_add(&refusal, PROBLEM_COULD_NOT_FOLLOW, "could not stream from %s, if that became the primary: %s",
-                     member->name, failure->reason);
+        problems_add(&refusal, PROBLEM_COULD_NOT_FOLLOW, "could not stream from %s%s: %s", member->name,
+                     cluster_is_primary(&manager->cluster, member->node_id) ? "" : ", if that became the primary",
+                     failure->reason);
         problems_add_about(problems, &refusal, member->node_id);
     }
 }

@@ -35,6 +35,32 @@ static void a_file_of_the_wal_is_recognized(void)
     }
 }
 
+#define NOT_CONNECTED "FATAL:  could not connect to the primary server: "
+#define TO_SERVER "connection to server at \"database-1.eu-central.example.test\" (192.0.2.11), port 5432 failed: "
+#define NO_SENDER "number of requested standby connections exceeds max_wal_senders (currently 10)"
+
+static void a_long_line_keeps_its_cause(void)
+{
+    static const char *const rows[][2] = {
+        { NOT_CONNECTED TO_SERVER "FATAL:  " NO_SENDER, "FATAL:  " NO_SENDER },
+        { NOT_CONNECTED TO_SERVER "Connection timed out", "Connection timed out" },
+        { NOT_CONNECTED "Verbindung zum Server auf 192.0.2.11, Port 5432 fehlgeschlagen: FATAL:  " NO_SENDER,
+          NO_SENDER },
+        { NOT_CONNECTED "FATAL:  " NO_SENDER, NOT_CONNECTED "FATAL:  " NO_SENDER },
+    };
+    struct pg_config config = { 0 };
+    struct probe probe = { .config = &config };
+    char text[TEXT_SIZE];
+
+    (void)unit_path(config.log_file, sizeof config.log_file, "standby.log");
+    (void)unit_path(config.data_directory, sizeof config.data_directory, "no-data");
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        CU_ASSERT_EQUAL_FATAL(file_replace(config.log_file, rows[i][0], strlen(rows[i][0]), 0600, NULL), 0);
+        (void)server_log_reason_without_wal(&probe, 0, text, sizeof text, &(struct wal_name){ 0 });
+        CU_ASSERT_STRING_EQUAL(text, rows[i][1]);
+    }
+}
+
 #define CSV_HEAD "2026-01-02 03:04:05.678 UTC,,,71,,6f.47,1,,2026-01-02 03:04:05 UTC,,0,"
 #define CSV_CLIENT "2026-01-02 03:04:06.000 UTC,\"u\",\"d\",72,\"10.0.0.1:5\",6f.48,1,\"\",2026-01-02 03:04:06 UTC,,0,"
 #define SEGMENT "0000000A0000000000000003"
@@ -151,6 +177,7 @@ static void no_secret_is_quoted(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a long line keeps its cause", a_long_line_keeps_its_cause },
     { "no secret is quoted", no_secret_is_quoted },
     { "an error in the configuration is quoted", an_error_in_the_configuration_is_quoted },
     { "the reason is found in each format", the_reason_is_found_in_each_format },

@@ -176,6 +176,18 @@ static void a_standby_seldom_tries_its_own_upstream(void)
     CU_ASSERT_EQUAL(refusals()->count, 0);
 }
 
+static void the_primary_is_not_called_a_future_one(void)
+{
+    begin();
+    pass(0);
+    expect_trial(B, "no entry");
+    pass(2);
+    expect_trial(B, "no entry");
+    CU_ASSERT_PTR_NOT_NULL(strstr(refusals()->list[0].text, "if that became the primary"));
+    world.manager.cluster.primary.node_id = B;
+    CU_ASSERT_PTR_NULL(strstr(refusals()->list[0].text, "if that became the primary"));
+}
+
 /* One trial has passed, and nobody looks at the status. */
 static void begin_unwatched(void)
 {
@@ -298,6 +310,7 @@ static const struct unit_test tests[] = {
     { "a refusal stays with its node when a member is removed", a_refusal_stays_with_its_node },
     { "one refusal counts while a switchover waits", one_refusal_counts_while_a_switchover_waits },
     { "a standby seldom tries the server that it streams from", a_standby_seldom_tries_its_own_upstream },
+    { "wording: the primary is not called a future one", the_primary_is_not_called_a_future_one },
     { "a failed trial is repeated after two seconds", a_failed_trial_is_repeated_after_two_seconds },
     { "a switchover a large cluster and the first trial need no look",
       a_switchover_a_large_cluster_and_the_first_trial_need_no_look },

@@ -241,6 +241,18 @@ off_t server_log_size(const struct probe *probe)
     return server_log_collector_path(probe, &path) && stat(path.text, &file) == 0 ? file.st_size : 0;
 }
 
+/* The WAL receiver's line begins with where it has tried to connect, and ends with the cause, in libpq's English or as
+ * a message of the upstream. */
+static const char *server_log_find_cause(const char *line)
+{
+    static const char failed[] = " failed: ";
+    const char *severity = strstr(line, ":  ");
+    const char *inner = severity ? strstr(severity + 1, ":  ") : NULL;
+    const char *cause = strstr(line, failed);
+
+    return cause ? cause + strlen(failed) : inner ? inner + strlen(":  ") : line;
+}
+
 bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *text, size_t size,
                                    struct wal_name *ret_segment)
 {
@@ -248,7 +260,7 @@ bool server_log_reason_without_wal(const struct probe *probe, off_t from, char *
     char words[TEXT_SIZE / 2 + 32];
 
     server_log_reason_from(probe, from, line, sizeof line);
-    (void)text_print(words, sizeof words, "%s", line);
+    (void)text_print(words, sizeof words, "%s", strlen(line) < sizeof words ? line : server_log_find_cause(line));
     (void)text_print(text, size, "%s", words);
     ret_segment->text[0] = '\0';
     return server_log_names_wal_file(line, ret_segment);
