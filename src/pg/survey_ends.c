@@ -117,7 +117,11 @@ void survey_ends_take(const struct pg_config *config, const struct ends *before,
         struct id_use *use = &ends->ids[kind];
         if (strcmp(what, id_label(kind)) != 0)
             continue;
-        *use = (struct id_use){ true, survey_ends_number(rows, row, 2), survey_ends_number(rows, row, 3), "" };
+        *use = (struct id_use){ .known = true,
+                                .used = survey_ends_number(rows, row, 2),
+                                .vacuum_at = survey_ends_number(rows, row, 3),
+                                .closed = kind == ID_MEMBER ? ends->ids[ID_MULTIXACT].closed
+                                                            : PQgetvalue(rows, row, 4)[0] == 'f' };
         (void)text_copy(use->database, sizeof use->database,
                         kind == ID_MEMBER ? ends->ids[ID_MULTIXACT].database : PQgetvalue(rows, row, 1));
     }

@@ -17,10 +17,10 @@
     ", rolname = session_user FROM pg_roles WHERE rolvaliduntil < 'infinity'"                                          \
     " AND (rolname = session_user OR rolreplication OR rolsuper)"
 #define ENDS_IDS_SQL                                                                                                   \
-    "(SELECT 'transaction', datname, age(datfrozenxid), current_setting('autovacuum_freeze_max_age') FROM pg_database" \
-    " ORDER BY 3 DESC, NOT datallowconn, oid DESC LIMIT 1) UNION ALL (SELECT 'multixact', datname, "                   \
-    "mxid_age(datminmxid)"                                                                                             \
-    ", current_setting('autovacuum_multixact_freeze_max_age') FROM pg_database"                                        \
+    "(SELECT 'transaction', datname, age(datfrozenxid), current_setting('autovacuum_freeze_max_age')"                  \
+    ", datallowconn FROM pg_database ORDER BY 3 DESC, NOT datallowconn, oid DESC LIMIT 1)"                             \
+    " UNION ALL (SELECT 'multixact', datname, mxid_age(datminmxid)"                                                    \
+    ", current_setting('autovacuum_multixact_freeze_max_age'), datallowconn FROM pg_database"                          \
     " ORDER BY 3 DESC, NOT datallowconn, oid DESC LIMIT 1)"
 /* A file has 32 pages. From PostgreSQL 19 on, members do not run out. */
 #define ENDS_MEMBERS_SQL                                                                                               \

@@ -35,7 +35,7 @@ static void ids_are_short_when_autovacuum_is_overdue(void)
                  { ID_MEMBER, 3300, 0, true } };
 
     for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
-        const struct id_use use = { true, rows[i].used * MILLION, rows[i].vacuum_at * MILLION, "shop" };
+        const struct id_use use = { true, rows[i].used * MILLION, rows[i].vacuum_at * MILLION, "shop", false };
         CU_ASSERT_EQUAL(ids_are_short(rows[i].kind, &use), rows[i].warns);
     }
 }
@@ -45,7 +45,8 @@ static void the_primary_names_what_holds_ids(void)
     static struct problems problems;
     struct ends ends = { .now_s = NOW_S, .holder = { HELD_BY_SLOT, 1100 * MILLION, 0, "capture" } };
 
-    ends.ids[ID_TRANSACTION] = ends.ids[ID_MULTIXACT] = (struct id_use){ true, 1100 * MILLION, 200 * MILLION, "shop" };
+    ends.ids[ID_TRANSACTION] = ends.ids[ID_MULTIXACT] =
+        (struct id_use){ true, 1100 * MILLION, 200 * MILLION, "shop", false };
     ends_list_problems(&ends, false, &problems);
     CU_ASSERT_EQUAL(problems.count, 0);
     ends_list_problems(&ends, true, &problems);
@@ -54,10 +55,35 @@ static void the_primary_names_what_holds_ids(void)
     CU_ASSERT(strstr(problems.list[1].text, "multixact IDs, because of database shop: run") != NULL);
 }
 
+static void a_closed_database_is_opened_if_that_helps(void)
+{
+    static const struct {
+        enum id_kind kind;
+        int64_t used, holder_age;
+        const char *words;
+    } rows[] = {
+        { ID_TRANSACTION, 1100 * MILLION, 0, "template0: turn its ALLOW_CONNECTIONS on while you run" },
+        { ID_TRANSACTION, 1100 * MILLION, 1100 * MILLION, "which holds them, and run" },
+        { ID_TRANSACTION, 2145 * MILLION, 0, "after 0 more transaction IDs, because of database template0: run" },
+        { ID_MEMBER, 82040 * INT64_C(52352), 0, "after 0 more multixact members, because of database template0: turn" },
+    };
+    static struct problems problems;
+
+    for (size_t i = 0; i < ARRAY_LEN(rows); i++) {
+        struct ends ends = { .now_s = NOW_S, .holder = { HELD_BY_SLOT, rows[i].holder_age, 0, "capture" } };
+        ends.ids[rows[i].kind] = (struct id_use){ true, rows[i].used, 200 * MILLION, "template0", true };
+        problems.count = 0;
+        ends_list_problems(&ends, true, &problems);
+        CU_ASSERT_EQUAL_FATAL(problems.count, 1);
+        CU_ASSERT_PTR_NOT_NULL(strstr(problems.list[0].text, rows[i].words));
+    }
+}
+
 static const struct unit_test tests[] = {
     { "short lives are warned of later", short_lives_are_warned_of_later },
     { "IDs are short when autovacuum is overdue", ids_are_short_when_autovacuum_is_overdue },
     { "wording: the primary names what holds IDs", the_primary_names_what_holds_ids },
+    { "wording: a closed database is opened if that helps", a_closed_database_is_opened_if_that_helps },
 };
 
 const struct unit_suite suite_ends = UNIT_SUITE("ends", tests);

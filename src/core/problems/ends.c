@@ -9,7 +9,7 @@
 #define PASSWORD_S (14 * DAY_S)
 #define MILLION INT64_C(1000000)
 #define IDS (INT64_C(2147483647) - 3 * MILLION)
-#define MEMBER_IDS INT64_C(4294967295)
+#define MEMBER_IDS (INT64_C(4294967295) - 52352) /* PostgreSQL leaves those of one file unused */
 #define IDS_WARNED (1000 * MILLION)
 #define VACUUM_NEEDS (200 * MILLION) /* IDs are used while it runs */
 #define IDS_LAST (100 * MILLION)
@@ -154,8 +154,11 @@ void ends_list_problems(const struct ends *ends, bool primary, struct problems *
         if (!ids_are_short(kind, use))
             continue;
         ends_tell_holder(ends, kind, holder, sizeof holder);
+        /* ALTER DATABASE needs a transaction ID. */
+        const bool opens = use->closed && !holder[0] && (kind != ID_TRANSACTION || ids_left(kind, use) > 0);
         problems_add(problems, PROBLEM_IDS_RUN_OUT,
-                     "writes end after %" PRId64 " more %s, because of database %s: %srun \"vacuumdb --all%s\"",
-                     ids_left(kind, use), names[kind], use->database, holder, kind == ID_MEMBER ? " --freeze" : "");
+                     "writes end after %" PRId64 " more %s, because of database %s: %s%srun \"vacuumdb --all%s\"",
+                     ids_left(kind, use), names[kind], use->database, holder,
+                     opens ? "turn its ALLOW_CONNECTIONS on while you " : "", kind == ID_MEMBER ? " --freeze" : "");
     }
 }

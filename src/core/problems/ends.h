@@ -40,6 +40,7 @@ struct id_use {
     int64_t used;      /* since the oldest one that is not frozen */
     int64_t vacuum_at; /* autovacuum begins to freeze at this age */
     char database[NAME_SIZE];
+    bool closed; /* it allows no connections, so vacuumdb leaves it out */
 };
 
 /* What has the oldest transaction or snapshot. */

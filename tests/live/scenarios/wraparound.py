@@ -1,10 +1,18 @@
-"""A database whose transaction IDs are used up, because VACUUM was hindered for too long."""
+"""A database whose transaction IDs or multixact members are used up, because VACUUM was hindered for too long."""
 
+import contextlib
+import os
+
+import named_problems
 from acks import wait_caught_up
-from helpers.control_data import SAY_S, XIDS_LEFT, use_up_transaction_ids
+from helpers.control_data import SAY_S, XIDS_LEFT, add_member_files, use_up_multixact_members, use_up_transaction_ids
+from helpers.mistakes import fails
 from helpers.sessions import HELD_S
-from shell import ms, now_us, stays, wait_for
+from shell import Failure, ms, now_us, stays, wait_for
 from trial import Trial, scenario
+
+MULTIXACT = "BEGIN; SELECT FROM parent FOR KEY SHARE; SAVEPOINT a; SELECT FROM parent FOR UPDATE; COMMIT"
+SURVEY_S = 90
 
 
 # The pg_resetwal of PostgreSQL 13 moves the oldest transaction too.
@@ -43,3 +51,35 @@ def transaction_ids_used_up(stage, note):
         trial.finish()
     finally:
         trial.stop()
+
+
+@scenario(durability=(), bare="pg_resetwal breaks the archive and the slots", min_pg=14, max_pg=18)
+def multixact_members_used_up(stage, note):
+    """no members are left, and autovacuum crawls: status says so, and its steps also reach template0"""
+    cluster = stage.new_cluster(1, 0)
+    node, = cluster.nodes
+    node.configure()
+    cluster.initdb(node)
+    node.sql(f"CREATE TABLE parent AS SELECT 1 AS id; {MULTIXACT}; TRUNCATE parent; INSERT INTO parent VALUES (1)", "app")
+    for setting in ("autovacuum_naptime = '2000000s'", "autovacuum_vacuum_cost_delay = 100", "autovacuum_vacuum_cost_limit = 1"):
+        node.sql(f"ALTER SYSTEM SET {setting}")
+    node.pg_ctl("-w", "stop")
+    use_up_multixact_members(node, left=20)
+    cluster.start_plain(node)
+    cluster.begin(node)
+    add_member_files(node)
+    with contextlib.suppress(Failure):
+        node.sql("; ".join([MULTIXACT] * 20), "app")
+    fails(node, "limit exceeded", MULTIXACT)
+
+    def vacuum():
+        node.host.run([os.path.join(cluster.pg, "vacuumdb"), *node.psql("")[2:-2], "--all", "--freeze"], timeout_s=SURVEY_S)
+
+    named_problems.wait(node, "ids_run_out", within_s=SURVEY_S, quotes=["after 0 more multixact members", "--all --freeze"])
+    vacuum()
+    note(named_problems.wait(node, "ids_run_out", within_s=SURVEY_S, quotes=["template0", "ALLOW_CONNECTIONS"])["text"])
+    node.sql("ALTER DATABASE template0 ALLOW_CONNECTIONS true")
+    vacuum()
+    node.sql("ALTER DATABASE template0 ALLOW_CONNECTIONS false")
+    node.sql(MULTIXACT, "app")
+    named_problems.wait_gone(node, "ids_run_out", within_s=SURVEY_S)
