@@ -139,11 +139,13 @@ void data_inspection_run(void *job)
     struct own_files files = { 0 };
     struct control control;
     struct err wal = { 0 };
+    struct err start = { 0 };
     struct err environment = { 0 };
 
     data_directory_follow_links(config->data_directory);
     if (found->has_data) {
         found->has_wal = data_directory_check_wal(config->data_directory, &wal) == 0;
+        (void)data_directory_check_start(config->data_directory, &start);
         own_files_find_hindrances(config, OWN_ENTRIES_MAX, &files);
     }
     inspection_tell_old_data(found, config);
@@ -153,6 +155,7 @@ void data_inspection_run(void *job)
     inspection_tell_counts(found, &files);
     (void)environment_check_file(settings_file_environment_path(config).text, &environment);
     inspection_tell(found, SOURCE_WAL_FOLDER, "PostgreSQL cannot run", wal.text);
+    inspection_tell(found, SOURCE_START, "the next start of PostgreSQL would fail", start.text);
     inspection_tell(found, SOURCE_REWIND, "pg_rewind could not repair it after a failover", files.obstacle);
     if (files.unreadable[0])
         inspection_tell(found, SOURCE_UNREADABLE, "no node could be rewound or cloned from it", files.unreadable);

@@ -12,6 +12,7 @@
 #include "base/file.h"
 #include "base/our_file.h"
 #include "base/path.h"
+#include "base/shell.h"
 
 #define LINKS_MAX 40 /* the kernel's own limit */
 
@@ -128,15 +129,50 @@ int data_directory_check_wal(const char *data_directory, struct err *err)
                : 0;
 }
 
-bool data_directory_is_incomplete(const char *data_directory)
+static bool data_directory_lacks(const char *data_directory, const char *name)
+{
+    return access(path_of("%s/%s", data_directory, name).text, F_OK) < 0 && errno == ENOENT;
+}
+
+/* Returns the first of the files and directories for a start that is certainly lost, or NULL. */
+static const char *data_directory_find_lost(const char *data_directory)
 {
     static const char *const needed[] = { "PG_VERSION",  "base",        "pg_logical", "pg_multixact", "pg_notify",
                                           "pg_replslot", "pg_subtrans", "pg_tblspc",  "pg_twophase",  "pg_xact" };
-    char version[16] = "";
 
     for (size_t i = 0; i < ARRAY_LEN(needed); i++)
-        if (access(path_of("%s/%s", data_directory, needed[i]).text, F_OK) < 0 && errno == ENOENT)
-            return true;
+        if (data_directory_lacks(data_directory, needed[i]))
+            return needed[i];
+    return NULL;
+}
+
+bool data_directory_is_incomplete(const char *data_directory)
+{
+    char version[16] = "";
+
+    if (data_directory_find_lost(data_directory))
+        return true;
     return file_read_start(AT_FDCWD, path_of("%s/PG_VERSION", data_directory).text, version, sizeof version) >= 0 &&
            strspn(version, "0123456789") == 0;
+}
+
+/* The owner and the mode are what PostgreSQL's checkDataDir() asks for. Without a server, files may be on their way. */
+int data_directory_check_start(const char *data_directory, struct err *err)
+{
+    static const char control[] = "global/pg_control";
+    const char *lost =
+        data_directory_lacks(data_directory, control) ? control : data_directory_find_lost(data_directory);
+    struct stat found;
+
+    if (stat(data_directory, &found) < 0)
+        return 0;
+    if (found.st_uid != geteuid())
+        return err_set(err, ERR_SYSTEM, "its data directory belongs to another user: run \"chown %u %s\" as root",
+                       (unsigned)geteuid(), shell_word(data_directory).text);
+    if (found.st_mode & (S_IWGRP | S_IRWXO))
+        return err_set(err, ERR_SYSTEM, "its data directory has the mode %04o: run \"chmod g-w,o= %s\" there",
+                       (unsigned)found.st_mode & ALLPERMS, shell_word(data_directory).text);
+    if (lost && !data_directory_lacks(data_directory, "postmaster.pid"))
+        return err_set(err, ERR_SYSTEM, "%s is gone from its data directory: put it back, or rebuild the node", lost);
+    return 0;
 }

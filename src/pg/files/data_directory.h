@@ -33,4 +33,10 @@ int data_directory_check_wal(const char *data_directory, struct err *err);
 /* PG_VERSION or a directory that PostgreSQL needs for its start is certainly lost. An unreadable one does not count. */
 bool data_directory_is_incomplete(const char *data_directory);
 
+/*
+ * ERR_SYSTEM, with the remedy, if PostgreSQL would refuse to start in this directory. A running server notices neither
+ * its owner and mode, nor at once that files are gone. What cannot be read counts as sound.
+ */
+int data_directory_check_start(const char *data_directory, struct err *err);
+
 #endif
