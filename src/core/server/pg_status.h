@@ -5,6 +5,7 @@
 #include "core/data/copy_status.h"
 #include "core/data/volume.h"
 #include "core/problems/crashes.h"
+#include "core/problems/lock_queue.h"
 #include "core/server/module_status.h"
 #include "core/server/reach_status.h"
 #include "core/server/walsender.h"
@@ -149,6 +150,7 @@ struct pg_status {
     struct standby_room room; /* STANDBY */
     struct module_status module;
     struct crash crash;
+    struct lock_queue lock_queue; /* STANDBY, PRIMARY, unless from_files */
     struct copy_status copy;
     uint32_t unlisted_backups;         /* that the server sends, and for which `copy` has no room */
     int64_t summarizer_fails_since_us; /* the WAL summarizer has had an error then, and has not caught up since; */
@@ -179,6 +181,13 @@ struct pg_status {
 static inline bool pg_status_takes_queries(const struct pg_status *status)
 {
     return status->answering && !status->from_files && (status->state == PG_PRIMARY || status->state == PG_STANDBY);
+}
+
+/* Sessions that wait for locks have taken the connections. */
+static inline bool pg_status_is_full_of_waiters(const struct pg_status *status)
+{
+    return (status->full || status->login == LOGIN_FULL) && !status->from_files &&
+           lock_queue_fills_server(&status->lock_queue);
 }
 
 #endif

@@ -20,6 +20,7 @@
 #include "pg/files/fence_module.h"
 #include "pg/files/read_ahead.h"
 #include "pg/status/health.h"
+#include "pg/status/lock_look.h"
 #include "pg/status/login.h"
 #include "pg/status/probe_postmaster.h"
 #include "pg/status/slow_login.h"
@@ -156,8 +157,11 @@ static void probe_watch_archive(struct probe *probe, int64_t now_us)
 
 static void probe_lend_session(struct probe *probe)
 {
-    const char *sql = conn_is_idle(probe->conn) ? probe->guest_asks(probe) : NULL;
-
+    if (!conn_is_idle(probe->conn))
+        return;
+    const char *sql = probe->guest_asks(probe);
+    if (!sql)
+        sql = lock_look_ask(probe);
     if (sql)
         conn_query(probe->conn, sql, probe_attempt_ms(probe), probe_guest_answered, probe);
 }

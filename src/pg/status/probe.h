@@ -47,7 +47,8 @@ struct probe {
     /* A guest may use the idle session after a status query. It returns its statement; NULL: it has none. */
     const char *(*guest_asks)(struct probe *probe);
     void (*guest_answered)(struct probe *probe, const struct conn_answer *answer);
-    struct upkeep *upkeep; /* that guest's own state */
+    struct upkeep *upkeep;   /* that guest's own state */
+    int64_t lock_look_at_us; /* the next one begins no earlier (lock_look.h) */
     unsigned query_ms;
     unsigned knock_ms;
     unsigned patience_ms; /* for the postmaster's first answer; twice as long for a connection or a statement */

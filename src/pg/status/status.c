@@ -21,6 +21,7 @@
 #include "pg/files/wal_tail.h"
 #include "pg/status/crash_watch.h"
 #include "pg/status/health.h"
+#include "pg/status/lock_look.h"
 #include "pg/status/no_wal.h"
 #include "pg/status/recoverable.h"
 #include "pg/status/standby_end.h"
@@ -558,4 +559,5 @@ void pg_status_from_answer(struct probe *probe, const struct status_answer *answ
         (void)text_copy(status->pending_restart, sizeof status->pending_restart, "wal_log_hints");
     pg_status_check_program(probe);
     probe->answer = *answer;
+    lock_look_follow_status(probe);
 }

@@ -116,6 +116,7 @@
     " - coalesce(current_setting('reserved_connections', true)::int, 0)"                                               \
     " FROM activity WHERE backend_type = 'client backend') END"                                                        \
     ", NOT r AND " CLIENT_ACTIVE_SQL("activity", "1 s") ", " STATUS_WAITING
+#define STATUS_LOCKS "(SELECT count(*) FROM activity WHERE " LOCK_WAITER_SQL ")"
 #define STATUS_LOADED "(extract(epoch FROM pg_conf_load_time()) * 1e6)::bigint, current_setting('ssl')::boolean"
 #define STATUS_SUMMARIZER                                                                                              \
     "CASE WHEN current_setting('summarize_wal', true) = 'on' THEN (SELECT coalesce(wait_event, '')"                    \
@@ -163,6 +164,7 @@ enum {
     COLUMN_LOADED,
     COLUMN_SSL,
     COLUMN_SUMMARIZER,
+    COLUMN_LOCKS,
     COLUMN_PENDING,
     COLUMN_WAL,
 };
@@ -185,7 +187,7 @@ void status_query_write(const struct daemon_name *name, enum status_form form, c
         snprintf(ret_sql + length, room, "%s%s%s%s%s%s%s", full ? "" : "DEALLOCATE ALL; PREPARE " STATUS_NAME " AS ",
                  STATUS_BEGIN STATUS_SQL ", " STATUS_ROOM ", " STATUS_READ_ONLY ", ", full ? STATUS_WRITERS : "NULL",
                  ", " STATUS_MODULE ", " STATUS_XID ", " STATUS_BACKUPS ", " STATUS_CLIENTS ", " STATUS_LOADED
-                 ", " STATUS_SUMMARIZER,
+                 ", " STATUS_SUMMARIZER ", " STATUS_LOCKS,
                  full ? ", (" STATUS_PENDING ")" : ", NULL", ", " WAL_WATCH_SQL STATUS_END,
                  full ? "" : "; EXECUTE " STATUS_NAME);
     assert(length < STATUS_QUERY_SIZE);
@@ -383,6 +385,7 @@ bool status_query_parse(const PGresult *rows, struct status_answer *ret)
     answer.read_only = status_query_truth(rows, COLUMN_READ_ONLY);
     answer.full = status_query_truth(rows, COLUMN_FULL);
     answer.client_active = status_query_truth(rows, COLUMN_CLIENT_ACTIVE);
+    answer.lock_waiters = (uint32_t)status_query_number(rows, COLUMN_LOCKS);
     answer.waiting_commit = status_query_number(rows, COLUMN_COMMIT_WAITS);
     answer.loaded_us = (int64_t)status_query_number(rows, COLUMN_LOADED);
     answer.loaded_s = (answer.loaded_us + 500000) / 1000000;

@@ -30,6 +30,14 @@
     " AND application_name NOT IN ('raftmgr', 'rmctl') AND application_name NOT LIKE 'raftmgrd %'"                     \
     " AND coalesce(state_change > now() - interval '" interval "', true))"
 
+/*
+ * SQL: this row of pg_stat_get_activity() waits for a table, a row or another object, in a statement that has run for
+ * 5 s. Sound programs wait for days for an advisory lock, and concurrent index builds for other transactions.
+ */
+#define LOCK_WAITER_SQL                                                                                                \
+    "wait_event_type = 'Lock' AND wait_event IN ('relation', 'tuple', 'transactionid', 'object')"                      \
+    " AND backend_type = 'client backend' AND state_change < now() - interval '5 s'"
+
 struct daemon_name {
     int32_t node_id;
     int32_t upstream;
@@ -69,8 +77,9 @@ struct status_answer {
     bool full;               /* primary: only reserved connections are left */
     uint64_t waiting_commit; /* primary: see pg_status */
     bool client_active;
-    int64_t loaded_s;  /* when the server has loaded its configuration, by the wall clock */
-    int64_t loaded_us; /* the same, not rounded */
+    uint32_t lock_waiters; /* see LOCK_WAITER_SQL */
+    int64_t loaded_s;      /* when the server has loaded its configuration, by the wall clock */
+    int64_t loaded_us;     /* the same, not rounded */
     bool ssl;
     bool summarizer_busy;   /* there is a WAL summarizer, and it does not wait for more WAL */
     bool summarizer_failed; /* it sleeps after an error */

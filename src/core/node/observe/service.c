@@ -51,6 +51,19 @@ static uint32_t service_find_network(struct service *service, const struct node_
     return HINDERED(NETWORK);
 }
 
+static uint32_t service_find_full(struct service *service, const struct pg_status *pg)
+{
+    char queue[TEXT_SIZE];
+
+    if (!pg_status_is_full_of_waiters(pg))
+        return service_find(service, HINDRANCE_LOGIN,
+                            "all connection slots are in use: end sessions with pg_terminate_backend(), or raise the "
+                            "limit with \"rmctl config set --postgresql max_connections NUMBER\"",
+                            "");
+    lock_queue_describe(&pg->lock_queue, queue);
+    return service_find(service, HINDRANCE_LOGIN, "all connection slots are in use: ", queue);
+}
+
 static uint32_t service_find_login(struct service *service, const struct pg_status *pg)
 {
     /* A restart makes new shared memory, but brings back no file. */
@@ -68,10 +81,7 @@ static uint32_t service_find_login(struct service *service, const struct pg_stat
     if (pg->state != PG_PRIMARY)
         return 0;
     if (pg->full || pg->login == LOGIN_FULL)
-        return service_find(service, HINDRANCE_LOGIN,
-                            "all connection slots are in use: end sessions with pg_terminate_backend(), or raise the "
-                            "limit with \"rmctl config set --postgresql max_connections NUMBER\"",
-                            "");
+        return service_find_full(service, pg);
     if (pg->login == LOGIN_NO_FILES)
         return service_find(service, HINDRANCE_LOGIN, "PostgreSQL cannot accept a connection. ", pg->login_error);
     if (pg->login == LOGIN_NO_FORK)

@@ -38,6 +38,19 @@ static void service_list_replays(const struct node_view *view, const struct clus
     }
 }
 
+/* If a disk or the server holds the head of the queue up, the end of that session would not help. */
+static void service_list_locks(const struct pg_status *pg, uint32_t shown, struct problems *problems)
+{
+    const bool runs = (pg->state == PG_PRIMARY || pg->state == PG_STANDBY) && !pg->from_files && !pg->hung;
+    char text[TEXT_SIZE];
+
+    if (!runs || pg->lock_queue.waiting == 0 || shown & (HINDERED(DISK) | HINDERED(TABLESPACE) | HINDERED(STALL)) ||
+        (shown & HINDERED(LOGIN) && pg_status_is_full_of_waiters(pg)))
+        return;
+    lock_queue_describe(&pg->lock_queue, text);
+    problems_add(problems, PROBLEM_LOCK_QUEUE, "%s", text);
+}
+
 void service_list_problems(const struct node_view *view, const struct cluster *cluster, struct problems *problems)
 {
     uint32_t shown = view->service.report.hindered;
@@ -64,6 +77,7 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
                         kind, view->service.findings[i].text);
     }
     service_list_replays(view, cluster, problems);
+    service_list_locks(&view->pg, shown, problems);
     if (view->pg.state == PG_PRIMARY && view->service.behind)
         problems_add(problems, PROBLEM_COMMITS_SLOW,
                      "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "

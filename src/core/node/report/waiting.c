@@ -54,6 +54,8 @@ static struct wait waiting_find_hindered(const struct node_view *view, const str
         int64_t since_us = view->service.findings[i].since_us;
         if (kind == WAIT_NONE)
             continue;
+        if (i == HINDRANCE_LOGIN && pg_status_is_full_of_waiters(&view->pg))
+            kind = WAIT_CLIENTS_REFUSED;
         if ((view->service.held & hindrances_with_harm(HARM_SOME)) >> i & 1 && kind == WAIT_HOST_FAULT &&
             !stall_clients_commit(view, cluster, 0, now_us))
             return (struct wait){ .kind = WAIT_LESSER_FAULT };
