@@ -68,6 +68,13 @@ total=$(make -C "$TREE" --dry-run --keep-going all VERSION="${VERSION%%[+~]*}" 2
     echo "deb: could not build the package, see $ROOT/log" >&2
     exit 1
 }
+# The manual's commands say build/raftmgr_*.deb. Of several versions, apt would install the last, and 0.9.0 sorts after 0.10.0.
+for package in "$HERE"/build/raftmgr_*.deb; do
+    case $package in
+    *"/raftmgr_${VERSION}_"* | *"/raftmgr_*.deb") ;;
+    *) mkdir -p "$HERE/build/raftmgr-other-versions" && mv "$package" "$HERE/build/raftmgr-other-versions" ;;
+    esac
+done
 mv "$ROOT"/raftmgr_*.deb "$HERE/build/"
 # shellcheck disable=SC2086
 for package in "$HERE/build/raftmgr_$VERSION"_*.deb; do
