@@ -11,6 +11,7 @@ lint-ansible: ## ansible-lint on the role, with its strictest profile; installs 
 		ansible-lint --offline --strict --profile production site.yml inventory.example.yml roles/raftmgr </dev/null
 
 test-ansible: ansible-plan lint-ansible current-deb $(BUILD)/bin/writer ## the role on new hosts (T=PART, see tests/packages/ansible)
+	+@$(if $(filter upgrade,$(or $(T),upgrade)),$(MAKE) $(PARALLEL) previous-release)
 	BUILD=$(BUILD) tests/packages/ansible $(BUILD)/raftmgr_$(VERSION)_*.deb $(T)
 
 test-hosts-applications: current-deb ## Redmine and Django behind the proxy survive the checklist's faults, on new hosts (T=upkeep, faults or removal)

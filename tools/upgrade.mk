@@ -1,6 +1,6 @@
 # The upgrade from earlier releases. They are built from the git history, each in a directory of its own.
 
-.PHONY: releases previous-release test-upgrade test-upgrade-hosts test-patch-day test-patch-day-hosts
+.PHONY: releases previous-release test-upgrade test-upgrade-hosts test-hosts-previous test-patch-day test-patch-day-hosts
 
 # The commits of the formats 0 to 8.
 RELEASES := 02c6a0d 33cd4d1 aa441fe e1b0a56 a03d0e2 31aa709 afce6ae 77d6acd 3f715944
@@ -73,3 +73,7 @@ test-patch-day-hosts: current-deb $(BUILD)/bin/writer ## the same by apt, on new
 test-upgrade-hosts: current-deb $(BUILD)/bin/writer ## upgrade Debian packages of the earlier releases on new hosts
 	+@$(MAKE) $(PARALLEL) releases
 	tests/packages/upgrade $(BUILD)/raftmgr_$(VERSION)_*.deb $(RELEASES_DIR)
+
+test-hosts-previous: current-deb $(BUILD)/bin/writer ## install the last release by its manual on new hosts, and follow the changelog under load
+	+@$(MAKE) $(PARALLEL) previous-release
+	BUILD=$(BUILD) tests/packages/by-hand $(BUILD)/raftmgr_$(VERSION)_*.deb upgrade

@@ -119,8 +119,12 @@ def packages():
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
-    for part in ("fleet", "accidents", "disasters", "production", "example", "later", "copies", "links"):
+    yield Test("hosts/by-hand/upgrade", "make test-hosts-previous", HOSTS_BUILT, lacks=NO_HOSTS)
+    for part in ("fleet", "accidents", "disasters", "production", "upgrade", "authority", "objects", "example", "later", "lock",
+                 "links"):
         yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS)
+    for part in ("s3", "copies"):
+        yield Test(f"hosts/ansible/{part}", f"make test-ansible T={part}", HOSTS_BUILT, lacks=NO_HOSTS or NO_CONDA)
     yield Test("hosts/next-debian", "make test-hosts-next-debian", HOSTS_BUILT, lacks=NO_HOSTS)
     yield Test("hosts/major", "make test-hosts-major FROM=${FROM:-13} TO=${TO:-15}", lacks=NO_TWO_MAJORS)
     yield Test("hosts/patch-day", "make test-patch-day-hosts", HOSTS_BUILT, lacks=NO_HOSTS)
