@@ -9,6 +9,7 @@
 #include <fnmatch.h>
 
 #include "cli/root/parts.h"
+#include "cli/setup/first_use.h"
 
 #define OP(name) (1U << ROOT_##name)
 #define REGISTERING (OP(DAEMON_UNIT) | OP(CLAIM) | OP(NEIGHBOUR))
@@ -92,9 +93,11 @@ static bool operations_list_has(command_fn *const *list, const struct cli *cli)
 static bool operations_read_input(const struct cli *cli)
 {
     static command_fn *const reading[] = { run_init, run_migrate, run_standby_clone, NULL };
+    static command_fn *const joining[] = { run_standby_register, run_witness_register, NULL };
     const struct options *options = &cli->options;
 
     return operations_list_has(reading, cli) || options->join || options->look ||
+           (operations_list_has(joining, cli) && first_use_applies(cli)) ||
            (options->import && strcmp(options->import, "-") == 0) ||
            fnmatch("@(/dev/stdin|*/fd/0)", cli->config_given, FNM_EXTMATCH) == 0;
 }

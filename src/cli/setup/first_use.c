@@ -94,12 +94,17 @@ static int first_use_run(struct migration *migration, struct err *err)
     return 0;
 }
 
-int first_use_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
+bool first_use_applies(const struct cli *cli)
 {
     const char *path = cli->options.config_file;
 
-    if (cli->config_path[0] || !path || !file_exists(SYSTEM_CONFIG_DIRECTORY) || file_exists(SYSTEM_SERVICE_CONFIG) ||
-        !old_path_stands_alone(path))
+    return path && file_exists(SYSTEM_CONFIG_DIRECTORY) && !file_exists(SYSTEM_SERVICE_CONFIG) &&
+           old_path_stands_alone(path);
+}
+
+int first_use_load_settings(struct cli *cli, enum repmgr_role role, struct err *err)
+{
+    if (cli->config_path[0] || !first_use_applies(cli))
         return cli_load_settings(cli, err);
     struct migration *migration = migrate_new(cli, err);
     if (!migration)
