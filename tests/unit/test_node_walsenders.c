@@ -162,6 +162,25 @@ static void strict_gives_no_replay_up(void)
     CU_ASSERT_EQUAL(view.replies[0].replay.given_up_at_us, 0);
 }
 
+static void strict_gives_a_replay_up_for_a_spare(void)
+{
+    static struct report other;
+
+    begin_busy();
+    cluster.policy.durability = DURABILITY_STRICT;
+    view.reports[2] = &other;
+    other.receiver_streaming = true;
+    CU_ASSERT_EQUAL(hangs_after(60, 0, 1000), -1); /* commits can wait for that one already */
+    cluster.requirements[0].count = 1;
+    other.receiver_streaming = false;
+    CU_ASSERT_EQUAL(hangs_after(10, 0, 1000), -1);
+    other.receiver_streaming = true;
+    cluster.members[2].replication.apply_delay_ms = 60000;
+    CU_ASSERT_EQUAL(hangs_after(10, 0, 1000), -1);
+    cluster.members[2].replication.apply_delay_ms = 0;
+    CU_ASSERT(hangs_after(10, 0, 1000) > 0);
+}
+
 static void other_replay_may_stand_still(void)
 {
     static const struct {
@@ -190,6 +209,7 @@ static const struct unit_test tests[] = {
     { "replay that holds commits up is given up", replay_that_holds_commits_is_given_up },
     { "replay gets the time in which PostgreSQL ends a conflict by default", replay_gets_time_for_a_conflict },
     { "strict gives no replay up", strict_gives_no_replay_up },
+    { "unless a spare standby can confirm the commits", strict_gives_a_replay_up_for_a_spare },
     { "other replay may stand still", other_replay_may_stand_still },
     { "only a standby that owes a reply is watched closely", only_a_standby_that_owes_a_reply_is_watched_closely },
     { "the wait begins with unconfirmed WAL", the_wait_begins_with_unconfirmed_wal },

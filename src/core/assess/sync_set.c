@@ -136,6 +136,15 @@ bool sync_set_strict_counts(const struct cluster *cluster, const struct member *
     return !sync_set_is_near(cluster, primary, member) || elsewhere < cluster->policy.synchronous_count;
 }
 
+bool sync_set_strict_may_add(const struct cluster *cluster, const struct member *member)
+{
+    const struct member *primary = cluster_member(cluster, cluster->primary.node_id);
+    const struct requirement *newest = cluster_requirement(cluster);
+
+    return newest && !requirement_names(newest, member->directory) && sync_set_may_name(primary, member) &&
+           sync_set_strict_counts(cluster, primary, member);
+}
+
 bool sync_set_names_near(const struct cluster *cluster)
 {
     const struct member *primary = cluster_member(cluster, cluster->primary.node_id);

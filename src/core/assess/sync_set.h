@@ -26,6 +26,8 @@ bool sync_set_is_near(const struct cluster *cluster, const struct member *primar
 bool sync_set_names_near(const struct cluster *cluster);
 /* With durability = strict, and with `primary` as the primary: the confirmations of this standby count. */
 bool sync_set_strict_counts(const struct cluster *cluster, const struct member *primary, const struct member *member);
+/* With durability = strict: S does not name this standby, but would if too few of its own confirmed commits. */
+bool sync_set_strict_may_add(const struct cluster *cluster, const struct member *member);
 
 /*
  * The primary has had no confirmation from this standby for failure_timeout. The standby's daemon may still report that

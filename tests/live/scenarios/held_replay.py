@@ -138,6 +138,25 @@ def conflict_costs_no_standby(trial):
     trial.no_failover()
 
 
+@scenario(durability=("strict",), data=3, witnesses=0, root=True, fresh=True, bare=BARE, stall_timeout="8s", **HTTP)
+def spare_replaces_held_replay(trial):
+    """remote_apply with a paused replay: with strict, a standby that was not synchronous takes over, as for a lost one"""
+    primary, (standby, spare) = trial.primary, trial.standbys
+    primary.rmctl("member", "set", spare.name, "nosync", "yes")
+    wait_for("one synchronous standby", lambda: is_synchronous(primary), WAIT_S)
+    standby.sql("SELECT pg_wal_replay_pause()")
+    trial.fault(now_us())
+    with Session(primary, timeout_s=WAIT_S) as session:
+        commit = begin_commit(session, f"SET synchronous_commit = remote_apply; {COMMIT}")
+        commit.join(STALL_S)
+        has_returned, readers = not commit.is_alive(), read_check(standby)
+        standby.sql("SELECT pg_wal_replay_resume()")
+        commit.join(WAIT_S)
+    hold("the commit has returned, and the standby has lost its readers", has_returned and readers == "503")
+    wait_for("the standby's return", lambda: is_synchronous(primary) and read_check(standby) == "200", WAIT_S, 0.3)
+    trial.no_failover()
+
+
 @scenario(root=True, fresh=True, bare=BARE, patient=STANDBY_HELD, stall_timeout="6s")
 def script_awaits_no_replay(trial):
     """many commits of one query string wait for a slow standby's flush: its paused replay is not blamed"""

@@ -3,6 +3,7 @@
  * and which foreign connection uses a member's name (R7).
  */
 #include "core/node/facts/walsenders.h"
+#include "core/assess/sync_set.h"
 #include "core/node/observe/observe.h"
 
 #define RELEASE_US INT64_C(400000) /* a commit that the standbys have released has run again by then */
@@ -45,6 +46,21 @@ static bool observe_conflict(const struct node_view *view, const struct cluster 
     return report && problems_named(&report->problems, PROBLEM_REPLAY_AWAITS_QUERY);
 }
 
+/*
+ * Returns whether commits would go on without a standby's replay. With strict, that takes another standby. Otherwise
+ * they keep waiting for it, so its readers miss none.
+ */
+static bool observe_way_out(const struct node_view *view, const struct cluster *cluster)
+{
+    for (uint32_t i = 0; i < cluster->member_count; i++) {
+        const struct member *member = &cluster->members[i];
+        if (view->reports[i] && view->reports[i]->receiver_streaming && member->replication.apply_delay_ms == 0 &&
+            sync_set_strict_may_add(cluster, member))
+            return true;
+    }
+    return cluster->policy.durability != DURABILITY_STRICT;
+}
+
 /* The time goes on from one waiting commit to the next, because clients may cancel theirs after a timeout. */
 static struct replay_watch observe_replay(const struct node_view *view, const struct cluster *cluster,
                                           const struct walsender_status *walsender, int64_t at_us)
@@ -66,8 +82,7 @@ static struct replay_watch observe_replay(const struct node_view *view, const st
     if (watch.holds_since_us == 0)
         watch.holds_since_us = at_us;
     watch.awaits_query = watch.awaits_query || observe_conflict(view, cluster, walsender->name);
-    /* With strict, commits would keep waiting for it, so its readers miss none. */
-    if (watch.given_up_at_us == 0 && cluster->policy.durability != DURABILITY_STRICT &&
+    if (watch.given_up_at_us == 0 && observe_way_out(view, cluster) &&
         at_us - watch.holds_since_us >= node_replay_patience_us(cluster) + node_replay_respite_us(cluster, &watch))
         watch.given_up_at_us = at_us;
     return watch;
