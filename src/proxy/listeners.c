@@ -1,8 +1,11 @@
 /* listeners.c - see listeners.h. */
 #include "proxy/listeners.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <unistd.h>
 
+#include "base/file.h"
 #include "proxy/sockets.h"
 
 #define ACCEPTS_AT_ONCE 64
@@ -48,11 +51,35 @@ static void listener_ready(uv_poll_t *poll, int status, int events)
     }
 }
 
+/* At a boot, the proxy may start before /tmp is mounted or emptied. Either leaves a Unix socket without its name. */
+static bool listener_is_nameless(const struct listener *listener)
+{
+    return listener->poll.data && listener->address[0] == '/' && access(listener->address, F_OK) < 0 && errno == ENOENT;
+}
+
+/* The new socket takes the number of the old one, which libuv keeps. */
+static int listener_renew(struct listener *listener, struct err *err)
+{
+    AUTO_FD fd = sockets_listen(listener->address, err);
+
+    if (fd < 0)
+        return fd;
+    listener_ready(&listener->poll, 0, UV_READABLE);
+    (void)uv_poll_stop(&listener->poll);
+    (void)dup3(fd, listener->fd, O_CLOEXEC);
+    (void)uv_poll_start(&listener->poll, UV_READABLE, listener_ready);
+    return 0;
+}
+
 int listeners_open(struct listeners *listeners, struct err *err)
 {
     int failed = 0;
 
     for (struct listener *listener = listeners->rows; listener < listeners->rows + listeners->count; listener++) {
+        if (listener_is_nameless(listener)) {
+            const int renewed = listener_renew(listener, failed ? NULL : err);
+            failed = failed ? failed : renewed;
+        }
         const int fd = listener->fd >= 0 ? listener->fd : sockets_listen(listener->address, failed ? NULL : err);
         failed = failed || fd >= 0 ? failed : fd;
         if (fd < 0 || listener->poll.data)

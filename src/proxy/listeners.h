@@ -21,7 +21,7 @@ struct listeners {
 void listeners_plan(struct listeners *listeners, const struct proxy_config *config, struct relay *relay);
 /* Takes a socket of the proxy's last run, or closes it if the configuration has its address no more. */
 void listeners_inherit(struct listeners *listeners, const char *address, int fd);
-/* Opens those that are missing, and accepts clients on all. Returns the first error. It may be called again. */
+/* Opens those that are missing or have lost their file, and accepts clients on all. Returns the first error. */
 int listeners_open(struct listeners *listeners, struct err *err);
 
 #endif

@@ -122,7 +122,7 @@ static void proxy_turn(struct proxy *proxy)
     sight->draining = pooler_turn(&proxy->pooler, hold);
     const bool opening = relay_turn(&proxy->relay);
     proxy_send_report(proxy, hold);
-    if (proxy->unbound.code && now_ms - proxy->listened_ms >= LISTEN_AGAIN_MS) {
+    if (now_ms - proxy->listened_ms >= (proxy->unbound.code ? LISTEN_AGAIN_MS : RESTING_MS)) {
         proxy->listened_ms = now_ms;
         proxy->unbound = (struct err){ 0 };
         (void)listeners_open(&proxy->listeners, &proxy->unbound);

@@ -242,8 +242,10 @@ def proxy_passes_bytes(trial):
                 proxy.reload()
             got.update(reader.stdout.read())
         hold("the result is whole", reader.returncode == 0 and got.digest() == wanted.digest())
-        local = client.run([*psql, f"host={client.directory} port=7432 user=writer dbname=app", "-c", "SELECT 1"])
-        hold("the Unix socket works", local.stdout == "1\n")
+        local = [*psql, f"host={client.directory} port=7432 user=writer dbname=app", "-c", "SELECT 1"]
+        hold("the Unix socket works", client.run(local).stdout == "1\n")
+        os.remove(client.path(".s.PGSQL.7432"))     # as the cleaning of /tmp at a boot does
+        wait_for("a new socket", lambda: client.run(local, check=False).stdout == "1\n", 5, 0.2)
 
         with proxy.session() as kept:
             sleep = later(kept.sql, "SELECT pg_sleep(60)")
