@@ -202,7 +202,10 @@ static bool start_needs_hba(const struct action *action)
 static bool start_use_accepted(struct action *action, const char *reason)
 {
     struct start *start = action->state;
+    const char *directory = action->config->data_directory;
 
+    if (data_directory_check_start(directory, NULL) < 0 || data_directory_is_incomplete(directory))
+        return false; /* no configuration would help, and none is at fault */
     if (start->accepted) {
         bool untried = !start->last_resort;
         start->last_resort = true;

@@ -4,7 +4,8 @@ import os
 import re
 
 import named_problems
-from shell import stays
+from checks import hold
+from shell import read_file, stays
 from trial import scenario
 from wal import is_well
 
@@ -36,3 +37,11 @@ def next_start_would_fail(stage, note):
     primary.rmctl("restart", "--all", timeout_s=4 * SHOWN_S)
     cluster.wait_settled()
     stays("group access to be no problem", lambda: WOULD_FAIL not in named_problems.names(witness), LOOK_S, 0.5)
+
+    standby, = cluster.others(cluster.wait_settled(), witness)
+    os.chmod(standby.data, 0o770)
+    standby.pg_ctl("stop", "-m", "fast")
+    named_problems.wait(witness, "start_failed", standby, SHOWN_S)
+    hold("the configuration was not blamed", "pg.config_error" not in read_file(standby.host.path("daemon.log")))
+    os.chmod(standby.data, 0o700)
+    cluster.wait_settled()
