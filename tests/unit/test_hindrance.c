@@ -1,5 +1,6 @@
 /* test_hindrance.c - which refusals concern clients, when a handover gains something, and what a load balancer sees. */
 #include "core/node/observe/observe.h"
+#include "core/node/report/report.h"
 #include "core/problems/hindrance.h"
 #include "pg/connections/refusal.h"
 #include "pg/files/hba_rules.h"
@@ -219,7 +220,29 @@ static void a_server_without_a_session_is_as_open_as_its_settings(void)
     CU_ASSERT(!CLOSED(node.pg.from_files = node.in_place = false) && CLOSED(node.pg.conf.agent_only = true));
 }
 
+static bool says_that_it_stays(uint32_t hindered, uint32_t held)
+{
+    static const struct cluster empty;
+    static struct node_view node;
+    static struct problems problems;
+
+    node.service.report.hindered = hindered;
+    node.service.held = held;
+    problems.count = 0;
+    service_list_problems(&node, &empty, &problems);
+    return problems_named(&problems, PROBLEM_PRIMARY_KEEPS_FAULT);
+}
+
+static void a_primary_stays_only_without_a_grave_fault(void)
+{
+    const uint32_t both = HINDERED(OWN_FILES) | HINDERED(SESSION);
+
+    CU_ASSERT(says_that_it_stays(HINDERED(OWN_FILES), HINDERED(OWN_FILES)) && says_that_it_stays(both, both));
+    CU_ASSERT_FALSE(says_that_it_stays(both, HINDERED(OWN_FILES)));
+}
+
 static const struct unit_test tests[] = {
+    { "a primary is said to stay only without a grave fault", a_primary_stays_only_without_a_grave_fault },
     { "an old status proves no wait", an_old_status_proves_no_wait },
     { "an attempt to connect confirms no commit", an_attempt_to_connect_confirms_no_commit },
     { "a wait that flickers follows the settings", a_wait_that_flickers_follows_the_settings },

@@ -82,7 +82,9 @@ void service_list_problems(const struct node_view *view, const struct cluster *c
         problems_add(problems, PROBLEM_COMMITS_SLOW,
                      "commits are slow, because the synchronous standbys are behind. They are catching up, so nothing "
                      "needs repair");
-    if (!(shown & view->service.held & ~hindrances_with_remedy(REMEDY_NONE)))
+    /* Beside a fault that it would keep, the primary may have one for which it is about to be replaced. */
+    const uint32_t movable = shown & ~hindrances_with_remedy(REMEDY_NONE);
+    if (!(movable & view->service.held) || movable & ~view->service.held & hindrances_with_harm(HARM_ALL))
         return;
     const struct member *target = service_find_manual_target(view, cluster);
     problems_advise(
