@@ -60,9 +60,8 @@ void overview_add_contact(const struct status_facts *facts, const struct member 
     contact_add_links(facts, row, list);
     if (primary && overview_find_lossy_end(facts, member, primary->node_id))
         return; /* the loss explains the connections that fail */
-    /* A daemon that cannot use its files may be unable to open a socket too. */
     if (primary && contact_report_find(&primary->contact, member->node_id).port == PORT_BLOCKED &&
-        !assess_is_unheard(report) && !(primary->service.hindered & HINDERED(OWN_FILES)))
+        !assess_is_unheard(report))
         notes_add(list, PROBLEM_PORT_BLOCKED,
                   "new connections from the primary's host do not reach its PostgreSQL, so clients may not reach "
                   "it after a failover. Check its firewall (\"nft list ruleset\")");

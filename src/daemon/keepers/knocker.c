@@ -76,11 +76,12 @@ static void knocker_trial_ended(void *ctx, bool connected)
 {
     struct knocker *knocker = ctx;
     const struct server_address *address = &knocker->tried.address;
+    const bool prevented = greeting_was_prevented(knocker->trial);
 
     greeting_drop(knocker->trial);
     knocker->trial = NULL;
     knocker->tried.failures = connected ? 0 : knocker->tried.failures + 1;
-    bool blocked = address->target.hostaddr[0] && knocker->tried.failures >= address->known_count;
+    bool blocked = !prevented && address->target.hostaddr[0] && knocker->tried.failures >= address->known_count;
     manager_tried_port(knocker->manager,
                        connected ? PORT_OPEN
                        : blocked ? PORT_BLOCKED

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "base/clock.h"
+#include "base/err.h"
 #include "pg/connections/postmaster.h"
 
 #define AGAIN_MS 50 /* after a refused attempt: the queue of new connections may be full for a moment */
@@ -51,6 +52,7 @@ struct greeting {
     int fd;
     bool sent;
     bool only_connects;
+    bool prevented;
     int64_t connected_at_us; /* when the present attempt began */
     int64_t end_at_us;
     greeting_ended_fn ended;
@@ -185,11 +187,22 @@ static void greeting_connect(struct greeting *greeting, enum greeting_place plac
         greeting_hang_up(greeting);
 }
 
+static bool greeting_lacks_socket(void)
+{
+    const int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
+
+    if (fd < 0)
+        return err_is_shortage(errno);
+    (void)close(fd);
+    return false;
+}
+
 static void greeting_timer_fired(uv_timer_t *timer)
 {
     struct greeting *greeting = timer->data;
 
     if (clock_boot_us() >= greeting->end_at_us) {
+        greeting->prevented = !greeting->poll && greeting_lacks_socket();
         greeting_end(greeting, false);
         return;
     }
@@ -229,6 +242,11 @@ void greeting_only_connect(struct greeting *greeting)
 {
     greeting->only_connects = true;
     uv_timer_set_repeat(&greeting->timer, CONNECT_AGAIN_MS);
+}
+
+bool greeting_was_prevented(const struct greeting *greeting)
+{
+    return greeting->prevented;
 }
 
 static void greeting_timer_closed(uv_handle_t *handle)

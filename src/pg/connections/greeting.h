@@ -27,6 +27,9 @@ struct greeting *greeting_begin_at(struct pool *pool, const char *hostaddr, uint
 /* Makes the TCP handshake count as the answer. Nothing is sent, so a server with TLS logs no error. */
 void greeting_only_connect(struct greeting *greeting);
 
+/* For ended(): this process can make no socket, so the missing answer says nothing about the server. */
+bool greeting_was_prevented(const struct greeting *greeting);
+
 /* Accepts NULL. */
 void greeting_drop(struct greeting *greeting);
 

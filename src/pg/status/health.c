@@ -145,11 +145,12 @@ void health_test_commit(struct probe *probe)
 static void health_greeted(void *ctx, bool answered)
 {
     struct probe *probe = ctx;
+    const bool prevented = greeting_was_prevented(probe->greeting);
 
     greeting_drop(probe->greeting);
     probe->greeting = NULL;
     /* The crowd may have come while the postmaster was asked. Then it is asked again. */
-    if (answered || crowd_factor(&probe->crowd) <= probe->greeting_factor)
+    if (answered || (!prevented && crowd_factor(&probe->crowd) <= probe->greeting_factor))
         probe->greeting_failed = !answered;
     if (answered)
         probe->progress.postmaster_ran_at_us = clock_boot_us();

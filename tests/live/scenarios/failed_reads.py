@@ -17,6 +17,7 @@ from trial import scenario, variant
 BARE = "it compares all that status says"
 SHOWN_S = 30
 SHORT_S = 12
+DAEMON_SHORT_S = 30  # longer than stall_timeout
 BLAME = re.compile(r"reinit|rebuild|\bdisk|\bmount|no data|firewall", re.I)
 
 
@@ -64,6 +65,18 @@ def no_descriptors(stage, note, statement="CHECKPOINT"):
     os.remove(primary.host.path("short"))
     cluster.wait_settled()
     hold("the data was not cloned", 'action="clone"' not in read_file(primary.host.path("daemon.log")))
+
+
+@scenario(root=True, fresh=True, bare=BARE)
+def daemon_without_descriptors(trial):
+    """while only the primary's raftmgrd can open nothing, status blames no firewall, and the primary stays"""
+    primary, witness = trial.primary, trial.cluster.witnesses[0]
+    wait_for("the witness to lead", lambda: trial.cluster.leader() is witness, SHOWN_S)  # a new term needs a new file
+    primary.host.run(["prlimit", "--pid", str(primary.daemon.pid), "--nofile=3:"])
+    said = check_blameless(witness, DAEMON_SHORT_S)
+    hold(f"the error is quoted: {said[-2000:]}", "Too many open files" in said)
+    primary.host.run(["prlimit", "--pid", str(primary.daemon.pid), "--nofile=1000:"])
+    trial.no_failover()
 
 
 @scenario(durability=(), root=True, bare=BARE)
