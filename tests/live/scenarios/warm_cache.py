@@ -431,7 +431,8 @@ def warm_within_limit(scene: Scene) -> None:
 
     scene.chill(4)
     scene.await_state("reading")
-    hog = standby.host.start(["python3", "-c", f"import time; held = b'x' * {len(taken) * BLOCK}; time.sleep(600)"], "hog.log")
+    held = len(taken) * BLOCK * 3 // 4  # replay has kept its buffers for the long records
+    hog = standby.host.start(["python3", "-c", f"import time; held = b'x' * {held}; time.sleep(600)"], "hog.log")
     scene.await_state("memory_full", 30)
     expect("that nothing is killed", memory.kills() == 0 and hog.poll() is None, memory.kills())
     expect("the same primary", scene.cluster.wait_settled() is primary, "another one")
