@@ -200,8 +200,18 @@ class DrawnCluster(Cluster):
             first.rmctl("restart", timeout_s=REGISTER_S)
         return said
 
+    def subscribe(self):
+        converts = self.has_module and self.case["previous_release"] == "no"
+        return Subscription(self, self.template, self.major >= FAILOVER_SLOTS_MAJOR and not converts)
+
+    def accept_losses(self):
+        """The bystanders have unlogged rows, and some cases have plain slots. The judges still demand a warning of each loss."""
+        self.primary().rmctl("config", "set", "accepted_losses", "unlogged,slots")
+
     def found(self):
         super().found()
+        if self.case["previous_release"] == "no":
+            self.accept_losses()
         for number, node in enumerate(self.nodes, 1):
             if any(link := [float(self.case[f"link{number}.{name}"]) for name in ("delay_ms", "loss_percent", "mbit")]):
                 node.host.move_away(*link)
@@ -214,7 +224,7 @@ class DrawnCluster(Cluster):
             failover = ", failover => true" if self.major >= FAILOVER_SLOTS_MAJOR else ""
             primary.sql(f"SELECT pg_create_logical_replication_slot('other', 'pgoutput'{failover})", database="app")
         elif self.case["slot"] == "subscriber":
-            self.subscription = Subscription(self, self.template)
+            self.subscription = self.subscribe()
             wait_copies(self)
         self.archive.begin(primary)
         if self.case["pooler"] == "yes":

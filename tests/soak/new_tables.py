@@ -4,7 +4,7 @@ import contextlib
 import itertools
 
 from disturbances import suspend
-from helpers.logical import DELIVERY_S, Subscription, has_slot, ids_on
+from helpers.logical import DELIVERY_S, has_slot, ids_on
 from session import Session
 from shell import Failure, wait_for
 from week_judges import let_time_pass, remaining
@@ -38,7 +38,7 @@ class NewTables:
     def __init__(self, play):
         self.play = play
         self.cluster = play.cluster
-        self.subscription = Subscription(self.cluster, self.cluster.template)
+        self.subscription = self.cluster.subscribe()
         for statement in (GATE, "ALTER SYSTEM SET wal_retrieve_retry_interval = '2s'", "SELECT pg_reload_conf()"):
             self.subscription.sql(statement)
         self.names = (f"added_{number}" for number in itertools.count(1))

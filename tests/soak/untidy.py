@@ -67,6 +67,7 @@ def upgrade_raftmgr(play):
     play.tell("raftmgr is upgraded")
     play.calm = False
     play.make_whole()
+    cluster.accept_losses()
 
 
 def let_drops_arrive(play, primary, standbys):

@@ -252,7 +252,7 @@ class Week(Play):
     def switch(self, old, new):
         hosts = new.data_nodes + [new.down] * bool(new.down)
         notes = Sight(old).reports() + Sight(new).reports()
-        said = self.must(old.primary(), "cluster", "demote", "--source", regions.conninfo(hosts))
+        said = self.must(old.primary(), "cluster", "demote", "--source", regions.conninfo(hosts), "--accept", "unlogged")
         said += self.must(new.nodes[0], "cluster", "promote", "--source-end", re.search(r"--source-end (\S+)", said)[1])
         self.work.announced = notes + said if self.cluster.case["parameter"] == "yes" else ""
         return new.wait_primary()

@@ -97,10 +97,11 @@ def publish(node):
 
 
 class Subscription:
-    """The subscription `sales` of the guide, on a server of its own."""
+    """The subscription `sales` of the guide, on a server of its own. `failover` asks for a failover slot in place of the module."""
 
-    def __init__(self, cluster, template=None):
+    def __init__(self, cluster, template=None, failover=False):
         self.cluster = cluster
+        self.failover = failover
         self.server = plain_server(cluster, "subscriber", template)
         publish(cluster.primary())
         self.create()
@@ -112,6 +113,8 @@ class Subscription:
         nodes = self.cluster.data_nodes
         places = {"db1,db2": ",".join(node.host.address for node in nodes), "5432": ",".join(str(node.pg_port) for node in nodes),
                   "user=sales dbname=shop": f"user=repmgr password={self.cluster.password} dbname=app"}
+        if self.failover:
+            places["PUBLICATION sales"] = "PUBLICATION sales WITH (failover = true)"
         self.sql(manual.with_places("\n".join(manual.blocks("Subscribe to the cluster", GUIDE)[0]), places))
         wait_for("the first copy of the table",
                  lambda: self.sql("SELECT 1 FROM pg_subscription_rel WHERE srsubstate IN ('s', 'r')"), DELIVERY_S, 0.2)
