@@ -83,7 +83,7 @@ def live():
         if re.match(r"upgrade-\d|worker-of-", trial):
             part, prepare = "formats", earlier
         # The gate's rows share one build, so that they run side by side.
-        if re.fullmatch(r"upgrade-[3-69]-(opens|survivor|unprepared|package|rolling|mixed|scripts|way-back)", trial):
+        if re.fullmatch(r"upgrade-[3-69]-(opens|survivor|unprepared|package|rolling|mixed|scripts|way-back|tls)", trial):
             built = (f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:7])
             prepare = (*BUILT, " ".join([MAKE, *built, "previous-release"]))
         beside = not trial.startswith(ALONE)
