@@ -36,4 +36,4 @@ async def serve(address, port, server_address, server_port, number):
 
 
 if __name__ == "__main__":
-    asyncio.run(serve(*sys.argv[1:]))
+    asyncio.run(serve(*sys.argv[1:6]))

@@ -97,7 +97,7 @@ def publish(node):
 
 
 class Subscription:
-    """The subscription `sales` of the guide, on a server of its own. `failover` asks for a failover slot in place of the module."""
+    """The subscription `sales` of the guide, on a server of its own. `failover` asks for a failover slot."""
 
     def __init__(self, cluster, template=None, failover=False):
         self.cluster = cluster
