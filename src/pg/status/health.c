@@ -152,7 +152,8 @@ static void health_greeted(void *ctx, bool answered)
     /* The crowd may have come while the postmaster was asked. Then it is asked again. */
     if (answered || (!prevented && crowd_factor(&probe->crowd) <= probe->greeting_factor))
         probe->greeting_failed = !answered;
-    if (answered)
+    /* The time in which it could not be asked is no part of a later stall. */
+    if (answered || (prevented && !probe->greeting_failed))
         probe->progress.postmaster_ran_at_us = clock_boot_us();
     if (answered && probe->greeted_at_us >= probe->postmaster.detached_at_us)
         probe->postmaster.detached_at_us = 0;

@@ -16,7 +16,7 @@
 struct progress {
     int64_t got_on_at_us;         /* the last sign of either kind; 0: never */
     int64_t worked_at_us;         /* when the checkpointer last advanced; 0: never */
-    int64_t postmaster_ran_at_us; /* when it last answered, ran, or waited for a disk that works */
+    int64_t postmaster_ran_at_us; /* when it last answered, ran, waited for a working disk, or could not be asked */
     int64_t calm_at_us;           /* when it was last not late */
     int64_t looked_at_us;
     dev_t wal_device;

@@ -4,6 +4,7 @@ import contextlib
 import os
 import re
 import shutil
+import signal
 import time
 
 import named_problems
@@ -18,6 +19,7 @@ BARE = "it compares all that status says"
 SHOWN_S = 30
 SHORT_S = 12
 DAEMON_SHORT_S = 30  # longer than stall_timeout
+PAUSE_S = 8  # shorter than stall_timeout, and longer than the wait for an answer on a crowded host
 BLAME = re.compile(r"reinit|rebuild|\bdisk|\bmount|no data|firewall", re.I)
 
 
@@ -75,7 +77,11 @@ def daemon_without_descriptors(trial):
     primary.host.run(["prlimit", "--pid", str(primary.daemon.pid), "--nofile=3:"])
     said = check_blameless(witness, DAEMON_SHORT_S)
     hold(f"the error is quoted: {said[-2000:]}", "Too many open files" in said)
+    # One answer is also missed if the shortage ends just before its time is up. The stall must not count from before.
+    primary.kill_postmaster(signal.SIGSTOP)
     primary.host.run(["prlimit", "--pid", str(primary.daemon.pid), "--nofile=1000:"])
+    trial.silence(PAUSE_S)
+    primary.kill_postmaster(signal.SIGCONT)
     trial.no_failover()
 
 
