@@ -51,6 +51,7 @@ def no_descriptors(stage, note, statement="CHECKPOINT"):
     hangs.preload(primary, shutil.copy(os.path.join(stage.build, "bin", "shortage.so"), cluster.bin))
     primary.host.variables["RAFTMGR_LIVE_SHORTAGE"] = primary.host.path("short")
     restart_with(primary)
+    cluster.wait_settled()
     primary.rmctl("restart", primary.name, timeout_s=2 * SHOWN_S)
     hold("it is the primary again", cluster.wait_settled() is primary)
 
