@@ -18,6 +18,7 @@ static int run_child(void (*run)(void), char *ret_errors, size_t size)
     CU_ASSERT_FATAL(pipe(ends) == 0);
     pid_t child = fork();
     if (child == 0) {
+        (void)signal(SIGINT, SIG_DFL); /* a job in the background ignores it */
         (void)dup2(ends[1], STDERR_FILENO);
         run();
         _exit(0);
