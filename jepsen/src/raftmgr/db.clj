@@ -1,7 +1,6 @@
 (ns raftmgr.db
   "Installs the package, and founds the cluster with the README's commands."
-  (:require [clojure.java.io :as io]
-            [clojure.string :as str]
+  (:require [clojure.string :as str]
             [clojure.tools.logging :refer [info]]
             [jepsen.control :as c]
             [jepsen.db :as db]
@@ -39,9 +38,11 @@
   [seconds]
   (patiently seconds #(c/exec :timeout 5 :rmctl :status)))
 
-(defn upload-package! [path]
+(defn upload-package!
+  "The README installs ./raftmgr_*.deb, so the file gets such a name, whatever its own is."
+  [path]
   (hosts/shell! "rm -f raftmgr_*.deb" "")
-  (c/upload path (str hosts/directory "/" (.getName (io/file path)))))
+  (c/upload path (str hosts/directory "/raftmgr_tested.deb")))
 
 (defn- commands [test member]
   (manual/commands (slurp (:readme test)) (:role member) (first (:nodes test))))
