@@ -44,6 +44,13 @@
   (c/exec :timeout 60 :rmctl :node :service (str "--action=" (name action)))
   nil)
 
+(defn- start-standby!
+  "rmctl waits until PostgreSQL answers. A standby that was stopped during a rewind cannot do so while its primary is off."
+  [host-off?]
+  (if host-off?
+    (c/exec :systemctl :start :raftmgrd)
+    (service! :start)))
+
 (defn- begin!
   "Runs with the victim's session. Returns what the history should say, and what end! needs."
   [test fault victim running]
@@ -61,7 +68,7 @@
     :stop-standby                                  (service! :stop)
     (cut! test fault victim running)))
 
-(defn- end! [test fault {:keys [victim disk grudge]}]
+(defn- end! [test fault {:keys [victim disk grudge]} active]
   (case fault
     :kill-host                                            (hosts/power-on! test)
     (:kill-postgres :kill-daemon :kill-guard :switchover) nil
@@ -69,7 +76,7 @@
     :freeze-host                                          (node! :thaw-server-first)
     (:hang-disk :fill-disk)                               (some->> disk (node! :free-disk))
     :member                                               (db/patiently 60 #(db/readmit! test victim))
-    :stop-standby                                         (service! :start)
+    :stop-standby                                         (start-standby! (contains? active :kill-host))
     (c/on-nodes test (keys grudge) (fn [_ _] (node! :pass (table fault))))))
 
 (defn- choose
@@ -129,7 +136,7 @@
         end      (fn [test fault]
                    (when-let [begun (@active fault)]
                      (swap! active dissoc fault)
-                     (let [result (tolerantly #(on test (:victim begun) (end! test fault begun)))]
+                     (let [result (tolerantly #(on test (:victim begun) (end! test fault begun @active)))]
                        (merge (select-keys begun [:victim]) (when (:error result) result)))))]
     (reify nemesis/Nemesis
       (setup! [this _] this)
