@@ -10,7 +10,7 @@ const CASES = [
     ["switch over", "operations.html#switch-over"],
     ["failover", "failover.html"],
     ["failback", "sites.html#fail-back"],
-    ["pgbouncer", "reference/routes.html#pgbouncer"],
+    ["pgbouncer", "clients.html#planned-work-without-an-error"],
     ["haproxy", "reference/routes.html#haproxy"],
     ["vip", "reference/routes.html#virtual-ip"],
     ["add replica", "operations.html#add-a-standby"],

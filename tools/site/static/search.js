@@ -17,6 +17,7 @@ const SYNONYMS = {
     "pause": "maintenance mode",
     "rebuild": "reinit reinitialize",
     "damaged": "corrupt",
+    "planned work": "PgBouncer pooler",
     "TLS": "SSL",
     "monitoring": "Prometheus Nagios alerts",
     "stop using raftmgr": "uninstall raftmgr",
