@@ -29,7 +29,7 @@ SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "
 GATE_PAIRS = "1612 1845 2839"
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
-ALONE = ("stranger-hangs-in-exec", "pooled-switchovers", "ten-clusters")
+ALONE = r"stranger-hangs-in-exec|pooled-switchovers|ten-clusters|upgrade-([13678]-opens|\d-(rolling|way-back|unprepared))"
 BUILT = ("make deps-all", "make pg13 pg15 pg17 pg18", f"{MAKE} all helpers")
 SOAK_BUILT = (*BUILT, f"make pg19 && {MAKE} helpers", f"{MAKE} previous-release")
 SOAK = "tests/soak/run --jobs ${CLUSTERS:-2}"
@@ -86,9 +86,9 @@ def live():
         if re.fullmatch(r"upgrade-[3-69]-(opens|survivor|unprepared|package|rolling|mixed|scripts|way-back|tls)", trial):
             built = (f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:7])
             prepare = (*BUILT, " ".join([MAKE, *built, "previous-release"]))
-        beside = not trial.startswith(ALONE)
+        beside = not re.match(ALONE, trial)
         yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,
-                   group=group if beside else "")
+                   group=group if beside else f"only {trial}")
     yield Test("formats/stored", f"{MAKE} unit T=format_stored", ("make deps",))
     yield Test("formats/steps", f"{MAKE} unit-bin T=format_steps && tests/upgrade/steps", earlier)
 
