@@ -35,8 +35,9 @@ $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/build/recorder.o
 
 # From format 3 on, the steps come from `make recorders`, so these releases need only the programs.
 # Debugging information would lengthen their build by a quarter.
+RELEASES_OPT ?= $(filter-out -g,$(OPT))
 $(patsubst %,$(RELEASES_DIR)/%/built,$(sort $(wordlist 4,99,$(RELEASES)) $(PREVIOUS_RELEASE))): $(RELEASES_DIR)/%/built: $(RELEASES_DIR)/%/Makefile
-	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(filter-out -g,$(OPT))" all
+	+$(MAKE) -C $(@D) BUILD=build WERROR= OPT="$(RELEASES_OPT)" all
 	@touch $@
 
 .PRECIOUS: $(RELEASES_DIR)/%/Makefile $(RELEASES_DIR)/%/build/recorder.o

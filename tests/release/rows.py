@@ -26,7 +26,7 @@ PROFILES = ("archives", "full-disks", "changes", "upgrades", "untrusted", "untru
             "source", "source-wide", "rewrites", "damage")
 SOAK_KINDS = ("all", "logical", "lasting", "changes", "disturbances", "plain", "pairs")
 # Seeds of the search over pairs. They have each durability, each operation but the major upgrade, and most untidy states.
-GATE_PAIRS = "1612 1845 2839"
+SOME_PAIRS = "1612 1845 2839"
 LIVE_S = 3600
 # These scenarios run alone. The first blocks other programs that search /proc, and the others measure times.
 ALONE = r"stranger-hangs-in-exec|pooled-switchovers|ten-clusters|upgrade-([13678]-opens|\d-(rolling|way-back|unprepared))"
@@ -53,14 +53,15 @@ def checks():
     yield Test("checks/test", "make test-both SEED=1 HELM=no", ("make deps-all",))
     yield Test("checks/chart", "tools/helm.sh && make chart", ("make deps",), lacks="" if shutil.which("helm") else NO_CONDA)
     yield Test("checks/documents", "make references texts agreements", ("make deps",), reads=EVERYTHING)
-    yield Test("checks/walks-asan", "make walks-asan", ("make deps",))
+    # Each of these keeps only one core busy, so they run side by side.
+    built = ("make deps", "tools/cbmc.sh", f"{MAKE} sim-bin sanitized")
+    for name, target in (("prove", "prove"), ("walks-asan", "walks-asan"), ("plants", "sim-self-test")):
+        yield Test(f"checks/{name}", f"make {target}", built, beside=True)
     for profile, count in (("all", 1000), ("source", 200)):
         yield Test(f"checks/seeds-{profile}", f"{BUILD}/bin/raftmgr-sim --many {count} --from 1001 --profile {profile}",
                    ("make deps", f"{MAKE} sim-bin"))
     yield Test("checks/clang", "make clang", ("make deps-strict",))
     yield Test("checks/unit-walk", "make unit T=decide_node", ("make deps",))
-    yield Test("checks/plants", "make sim-self-test", ("make deps", f"{MAKE} sim-bin"))
-    yield Test("checks/prove", "make prove", ("tools/cbmc.sh",))
     yield Test("checks/stops", "make stops", ("make deps",))
     yield Test("checks/first-hour", "tests/fresh/first-hour", ("make deps-all",))
     yield Test("checks/cover", "make cover", ("make deps",))
@@ -82,10 +83,10 @@ def live():
             prepare = (*BUILT, f"make pg19 && {MAKE} helpers")
         if re.match(r"upgrade-\d|worker-of-", trial):
             part, prepare = "formats", earlier
-        # The gate's rows share one build, so that they run side by side.
+        # The gate's rows share one build, which is unoptimized to save minutes.
         if re.fullmatch(r"upgrade-[3-69]-(opens|survivor|unprepared|package|rolling|mixed|scripts|way-back|tls)", trial):
             built = (f"{BUILD}/releases/{commit}/built" for commit in RELEASES[3:7])
-            prepare = (*BUILT, " ".join([MAKE, *built, "previous-release"]))
+            prepare = (*BUILT, " ".join([MAKE, "RELEASES_OPT=-O0", *built, "previous-release"]))
         beside = not re.match(ALONE, trial)
         yield Test(f"{part}/{trial}", f"tests/live/run --pg {NEWEST_PG} {trial}", prepare, beside=beside, limit_s=LIVE_S,
                    group=group if beside else f"only {trial}")
@@ -140,7 +141,7 @@ def packages():
 def soak():
     yield Test("soak/controls", f"{SOAK} --controls", SOAK_BUILT, lacks=NO_ROOT)
     yield Test("soak/kept", f"{SOAK} --again --no-retry kept", BUILT, lacks=NO_ROOT)
-    yield Test("soak/some-pairs", f"{SOAK} --again --pg {NEWEST_PG} --kind pairs {GATE_PAIRS}", BUILT, lacks=NO_ROOT)
+    yield Test("soak/some-pairs", f"{SOAK} --again --pg {NEWEST_PG} --kind pairs {SOME_PAIRS}", BUILT, lacks=NO_ROOT)
     yield Test("soak/all-pairs", f"{SOAK} --again --pg {NEWEST_PG} pairs", SOAK_BUILT, lacks=NO_ROOT)
     yield Test("soak/slot-pairs-17", f"{SOAK} --again --pg 17 pairs:slots", SOAK_BUILT, lacks=NO_ROOT)
     for what in (*runpy.run_path(str(TOP / "tests/soak/matrix.py"))["WHAT"], "node"):
