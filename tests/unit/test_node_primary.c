@@ -127,6 +127,28 @@ static void a_start_in_place_hides_unconfirmed_commits(void)
     CU_ASSERT(decide_at(NOW) == ACT_START_PRIMARY && !plan.action.conf.agent_only);
 }
 
+/* Each renewal replaces the time that the leader has given to the start, so the renewals must last as long. */
+static void a_start_in_place_counts_as_healthy_for_its_time(void)
+{
+    const enum act_kind steps[] = { ACT_STOP, ACT_START_PRIMARY };
+
+    for (size_t i = 0; i < ARRAY_LEN(steps); i++) {
+        for (uint32_t timeout_s = 0; timeout_s <= 20; timeout_s += 10) {
+            in_order();
+            stop_with_complete_wal();
+            cluster.policy.primary_start_timeout_ms = timeout_s * 1000;
+            view.pg.end_final = steps[i] != ACT_STOP;
+            view.acting = steps[i];
+            view.acting_since_us = NOW - SECOND;
+            (void)decide_at(NOW);
+            CU_ASSERT_TRUE(plan.healthy);
+            view.acting_since_us = NOW - 10 * SECOND;
+            (void)decide_at(NOW);
+            CU_ASSERT_EQUAL(plan.healthy, timeout_s > 10);
+        }
+    }
+}
+
 /* A status shows the end of the WAL before the action that has read it reports its result. */
 static void the_wait_for_standbys_begins_after_the_read(void)
 {
@@ -288,6 +310,7 @@ static void a_second_order_does_not_disturb_a_restart(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a start in place counts as healthy for its time", a_start_in_place_counts_as_healthy_for_its_time },
     { "a standby of its own WAL starts in place", a_standby_of_its_own_wal_starts_in_place },
     { "a primary on another timeline is stopped", another_timeline_is_stopped },
     { "a start is permitted after the stop", a_start_is_permitted_after_the_stop },

@@ -195,7 +195,7 @@ def damaged_primary_without_mark(stage, _note):
 @scenario(durability=(), bare=BARE)
 def sound_primary_starts_in_place(stage, _note):
     """after a power cut without damage, the primary keeps its timeline, and no node reports lost WAL"""
-    commits = Commits(stage, primary_start_timeout="20s")   # by default, a recovery of over 1 s ends in a failover
+    commits = Commits(stage, primary_start_timeout="20s")   # by default, a recovery of over 4 s ends in a failover
     commits.write()
     commits.cut_power()
     for node in commits.cluster.nodes:

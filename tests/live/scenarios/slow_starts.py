@@ -74,6 +74,26 @@ def launch_ends_without_daemon(stage, _note):
     hold("the same server runs", node.postmaster() == held)
 
 
+@variant("slow_check_is_awaited", "also if the check of its WAL is slow", given={"program": "pg_waldump"})
+@variant("slow_start_is_overdue", "but not if the time is over", given={"timeout_s": 5, "delay_s": 2 * WAIT_S})
+@scenario(durability=(), bare=BARE)
+def slow_start_is_awaited(stage, _note, program="postgres", timeout_s=2 * WAIT_S, delay_s=8):
+    """within primary_start_timeout, a crashed primary that starts slowly is not replaced"""
+    cluster = stage.new_cluster()
+    node, standby = cluster.data_nodes
+    programs = Programs(cluster, program)
+    node.settings.update(pg_bindir=programs.directory)
+    cluster.found()
+    cluster.config_set("primary_start_timeout", f"{timeout_s}s")
+    mark = node.host.path("delayed")
+    programs.write(f'case "$*" in *" -C "*|*--version*) ;; *) mkdir {mark} && sleep {delay_s} ;; esac 2>/dev/null\n'
+                   f'exec {programs.real} "$@"')
+    node.kill_postmaster(signal.SIGKILL)
+    wait_for("the delay", lambda: os.path.exists(mark), WAIT_S)
+    wait_for("a primary", lambda: False in (node.in_recovery(), standby.in_recovery()), WAIT_S, 0.2)
+    hold("the time decides which node serves", cluster.wait_settled() is (node if delay_s < timeout_s else standby))
+
+
 @scenario(durability=(), bare=BARE)
 def slow_wal_is_read(stage, _note):
     """reading the WAL of a crashed primary takes 70 s during a pause: the server starts again on its timeline"""

@@ -112,6 +112,12 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         restart_in_place(turn, report);
         return true;
     }
+    /* A postmaster that dies leaves its sessions behind. The start is permitted when the node has ended them. */
+    if (down && report->pg_state == PG_ORPHANS && turn->cluster->policy.primary_start_timeout_ms > 0 &&
+        !restart_overdue(turn)) {
+        leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
+        return true;
+    }
     bool works = report->trouble == TROUBLE_NO_SPACE || report->trouble == TROUBLE_UNHEARD;
     bool futile =
         works ? !standby_is_better(turn, report) : report->trouble == TROUBLE_HUNG && leader_standbys_hang(turn);

@@ -31,7 +31,7 @@ void node_report_health(struct node_turn *turn)
     bool restarts =
         (view->restart == RESTART_STOP || view->restart == RESTART_START) && now_us < view->restart_until_us;
     bool starts = node_acts(view, ACT_START_PRIMARY) && plan->trouble == TROUBLE_NONE &&
-                  now_us - view->acting_since_us < START_PATIENCE_US;
+                  node_starts_in_time(turn, START_PATIENCE_US);
     plan->healthy =
         plan->healthy || restarts || starts ||
         (view->pg.state == PG_PRIMARY && (plan->trouble == TROUBLE_NONE || plan->trouble == TROUBLE_NO_SPACE ||

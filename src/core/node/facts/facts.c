@@ -24,6 +24,13 @@ bool node_acts(const struct node_view *view, enum act_kind kind)
     return view->acting == kind || view->unseen == kind;
 }
 
+bool node_starts_in_time(const struct node_turn *turn, int64_t least_us)
+{
+    const int64_t spent_us = turn->now_us - turn->view->acting_since_us;
+
+    return spent_us < least_us || spent_us < (int64_t)turn->cluster->policy.primary_start_timeout_ms * 1000;
+}
+
 bool node_may_become_primary(const struct node_view *view)
 {
     return view->pg.state == PG_PRIMARY || node_acts(view, ACT_PROMOTE) || node_acts(view, ACT_START_PRIMARY);

@@ -19,6 +19,8 @@ uint64_t node_mix_text(uint64_t mix, const char *text);
 bool node_pg_runs(const struct pg_status *pg);
 /* This action runs, or no status query has shown its effect yet. */
 bool node_acts(const struct node_view *view, enum act_kind kind);
+/* The running step of a start in place has taken less than primary_start_timeout, or than least_us. */
+bool node_starts_in_time(const struct node_turn *turn, int64_t least_us);
 /* The running action may make a primary of the server at any moment. */
 bool node_may_become_primary(const struct node_view *view);
 /* The settings file names no upstream under the current token, it is in force, and no WAL receiver is left. */

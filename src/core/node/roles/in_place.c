@@ -83,7 +83,7 @@ bool node_may_start_in_place(struct node_turn *turn)
         (void)node_read_stopped(turn, WHY_PRIMARY_RESTART);
         if (view->wal.unreadable)
             return in_place_refuse(turn, "its WAL cannot be read from disk");
-        turn->plan->healthy = view->acting == ACT_STOP && turn->now_us - view->acting_since_us < CHECK_PATIENCE_US;
+        turn->plan->healthy = view->acting == ACT_STOP && node_starts_in_time(turn, CHECK_PATIENCE_US);
         node_because(turn, WHY_PRIMARY_RESTART, "checks its WAL on disk before the start");
         return false;
     }
