@@ -84,6 +84,20 @@ static void a_fence_needs_a_ready_standby(void)
     }
 }
 
+/* A killed postmaster leaves its sessions behind. With primary_start_timeout, the leader waits for their end. */
+static void orphans_do_not_prevent_a_start_in_place(void)
+{
+    for (uint32_t timeout_s = 0; timeout_s <= 10; timeout_s += 5) {
+        begin_healthy();
+        bench.cluster.policy.primary_start_timeout_ms = timeout_s * 1000;
+        bench.view.trouble_since_us = timeout_s > 0 ? NOW - 6 * SECOND : NOW;
+        report_of(A)->pg_state = PG_ORPHANS;
+        report_of(A)->trouble = TROUBLE_STOPPED;
+        report_of(B)->following = report_of(C)->following = true;
+        CU_ASSERT_TRUE(timeout_s > 6 ? proposes_nothing() : leader_proposes(COMMAND_FENCE));
+    }
+}
+
 /* The server was started as a standby. An election follows, but in a pause the node judges that itself. */
 static void a_former_standby_is_not_restarted(void)
 {
@@ -373,6 +387,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "orphans do not prevent a start in place", orphans_do_not_prevent_a_start_in_place },
     { "standbys are excused from the first report on", standbys_are_excused_from_the_first_report_on },
     { "a primary with a slow disk gets few new terms", a_primary_with_a_slow_disk_gets_few_new_terms },
     { "a leader gives way only after its own attempt", a_leader_gives_way_only_after_its_own_attempt },
