@@ -96,6 +96,28 @@ static void orphans_do_not_prevent_a_start_in_place(void)
         report_of(B)->following = report_of(C)->following = true;
         CU_ASSERT_TRUE(timeout_s > 6 ? proposes_nothing() : leader_proposes(COMMAND_FENCE));
     }
+    report_of(A)->host_stops = true; /* then no start follows */
+    CU_ASSERT_TRUE(leader_proposes(COMMAND_FENCE));
+    report_of(A)->pg_state = PG_STOPPED;
+    report_of(A)->pg_was_primary = true;
+    CU_ASSERT_TRUE(leader_proposes(COMMAND_FENCE));
+}
+
+/* The renewals of a slow start count as healthy, but the wait still ends when status says. */
+static void a_slow_start_has_a_deadline(void)
+{
+    begin_healthy();
+    bench.cluster.policy.primary_start_timeout_ms = 5000;
+    const int64_t limit_us = 5 * SECOND + policy_stall_us(&bench.cluster.policy);
+    report_of(A)->pg_state = PG_STARTING;
+    report_of(B)->following = report_of(C)->following = true;
+    bench.view.leader_since_us = NOW - limit_us;
+    bench.view.down_since_us = NOW - limit_us + SECOND;
+    CU_ASSERT(proposes_nothing() && bench.plan.wait.kind == WAIT_PRIMARY_STARTS);
+    bench.view.down_since_us = NOW - limit_us;
+    CU_ASSERT_TRUE(leader_proposes(COMMAND_FENCE));
+    report_of(B)->following = report_of(C)->following = false;
+    CU_ASSERT_FALSE(leader_proposes(COMMAND_FENCE));
 }
 
 /* The server was started as a standby. An election follows, but in a pause the node judges that itself. */
@@ -387,6 +409,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a slow start has a deadline", a_slow_start_has_a_deadline },
     { "orphans do not prevent a start in place", orphans_do_not_prevent_a_start_in_place },
     { "standbys are excused from the first report on", standbys_are_excused_from_the_first_report_on },
     { "a primary with a slow disk gets few new terms", a_primary_with_a_slow_disk_gets_few_new_terms },

@@ -105,7 +105,8 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
      * At a cold start the primary is started in place. After a crash of a running server, a failover comes first if a
      * standby can be elected, unless primary_start_timeout allows a restart.
      */
-    bool prefer_restart = report->trouble == TROUBLE_DOWN || turn->cluster->policy.primary_start_timeout_ms > 0;
+    bool awaits_start = turn->cluster->policy.primary_start_timeout_ms > 0 && !report->host_stops;
+    bool prefer_restart = report->trouble == TROUBLE_DOWN || awaits_start;
     bool in_time =
         report->trouble == TROUBLE_DOWN ? turn->now_us < restart_find_wait(turn).until_us : !restart_overdue(turn);
     if (stopped && prefer_restart && in_time) {
@@ -113,8 +114,7 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
         return true;
     }
     /* A postmaster that dies leaves its sessions behind. The start is permitted when the node has ended them. */
-    if (down && report->pg_state == PG_ORPHANS && turn->cluster->policy.primary_start_timeout_ms > 0 &&
-        !restart_overdue(turn)) {
+    if (down && report->pg_state == PG_ORPHANS && awaits_start && !restart_overdue(turn)) {
         leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
         return true;
     }
@@ -144,6 +144,18 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
     return true;
 }
 
+/* Each step of each start counts as healthy for primary_start_timeout, so all of them together need a limit. */
+static bool restart_given_up(struct leader_turn *turn, const struct report *report)
+{
+    bool is_down = report->pg_state == PG_STOPPED || report->pg_state == PG_STARTING;
+
+    if (!is_down || turn->cluster->policy.primary_start_timeout_ms == 0 ||
+        turn->now_us < restart_find_wait(turn).until_us || !leader_can_replace(turn))
+        return false;
+    leader_fence(turn, WHY_SUSPECT_REPORT, "its PostgreSQL has not started within primary_start_timeout");
+    return true;
+}
+
 /* Checks that the primary is alive, reachable and healthy. True if this decides the turn. */
 bool leader_watch_primary(struct leader_turn *turn)
 {
@@ -151,7 +163,8 @@ bool leader_watch_primary(struct leader_turn *turn)
     /* A report may have waited to be read. Only a server that has ended cannot have recovered since. */
     bool counts =
         report && (!leader_was_away(turn) || report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
-    bool decided = (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report))) ||
+    bool decided = (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report) ||
+                               restart_given_up(turn, report))) ||
                    leader_watch_signs(turn, report);
 
     if (report && report->pg_state != PG_PRIMARY && report->pg_state != PG_UNKNOWN &&
