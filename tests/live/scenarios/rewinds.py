@@ -2,6 +2,7 @@
 
 from helpers.logs import actions, log_lines
 from helpers.rewinds import BULK, REJOIN_S, REWIND_S, Rewinds, lose_with_wal_of_its_own, same_rows, slot_rounds, streams
+from session import Session
 from shell import Failure, now_us, wait_for
 from trial import Trial, scenario
 
@@ -103,8 +104,10 @@ def link_flaps(trial):
     """the replaced primary's link fails again and again for a minute, also during its rewind: it rejoins by itself"""
     node = trial.primary
     node.sql(BULK, database="app", timeout_s=60)
-    trial.fault(node.host.cut([other.host for other in trial.cluster.others(node)]))
-    node.sql("SET synchronous_commit = local; CREATE TABLE own AS SELECT 1", database="app")
+    with Session(node) as session:  # the lease leaves no time for a login
+        session.sql("BEGIN; SET synchronous_commit = local; CREATE TABLE own AS SELECT 1")
+        trial.fault(node.host.cut([other.host for other in trial.cluster.others(node)]))
+        session.sql("COMMIT")
     following = trial.failover()
     following.sql("UPDATE bulk SET text = 'new'", database="app", timeout_s=60)
     node.host.heal()
