@@ -426,9 +426,10 @@ static const struct command top_commands[] = {
                        OPTION_WARM_TIMEOUT, OPTION_TIMEOUT),
       .brief = "restart PostgreSQL on a node, for settings that need it",
       .more =
-          "Without NODE, it is this node. The primary stays the primary if it is back within 10 s. Otherwise\n"
-          "a standby takes over. With --all, the nodes restart one after the other, the primary last: a standby takes\n"
-          "its role over first. If max_connections or the like was lowered, the primary restarts first instead.\n"
+          "Without NODE, it is this node. The primary stays the primary if it is back within 10 s, or within\n"
+          "primary_start_timeout. Otherwise a standby takes over.\n"
+          "With --all, the nodes restart one after the other, the primary last: a standby takes its role over first.\n"
+          "If max_connections or the like was lowered, the primary restarts first instead.\n"
           "If some nodes wait for a restart by \"rmctl status\", --all leaves the others out, except with --force. So\n"
           "the same command resumes after an interruption. --pending restarts only the nodes that need it, which may "
           "be none.",

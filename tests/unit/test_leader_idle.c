@@ -120,6 +120,27 @@ static void a_slow_start_has_a_deadline(void)
     CU_ASSERT_FALSE(leader_proposes(COMMAND_FENCE));
 }
 
+/* Neither a pause nor a server whose state is not known uses up the time for a start. */
+static void only_a_server_that_is_down_uses_its_time(void)
+{
+    begin_healthy();
+    bench.cluster.policy.primary_start_timeout_ms = 5000;
+    report_of(A)->pg_state = PG_UNKNOWN;
+    leader_observe_turn(&bench.view, &bench.cluster, NOW);
+    CU_ASSERT_EQUAL(bench.view.down_since_us, 0);
+    report_of(A)->pg_state = PG_STARTING;
+    leader_observe_turn(&bench.view, &bench.cluster, NOW + SECOND);
+    report_of(A)->pg_state = PG_UNKNOWN;
+    leader_observe_turn(&bench.view, &bench.cluster, NOW + 2 * SECOND);
+    CU_ASSERT_EQUAL(bench.view.down_since_us, NOW + SECOND);
+    report_of(A)->pg_state = PG_STARTING;
+    bench.cluster.pause = PAUSE_ON;
+    leader_observe_turn(&bench.view, &bench.cluster, NOW + 3 * SECOND);
+    bench.cluster.pause = PAUSE_ENDING;
+    leader_observe_turn(&bench.view, &bench.cluster, NOW + 100 * SECOND);
+    CU_ASSERT_EQUAL(bench.view.down_since_us, NOW + 100 * SECOND);
+}
+
 /* The server was started as a standby. An election follows, but in a pause the node judges that itself. */
 static void a_former_standby_is_not_restarted(void)
 {
@@ -409,6 +430,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 }
 
 static const struct unit_test tests[] = {
+    { "only a server that is down uses its time", only_a_server_that_is_down_uses_its_time },
     { "a slow start has a deadline", a_slow_start_has_a_deadline },
     { "orphans do not prevent a start in place", orphans_do_not_prevent_a_start_in_place },
     { "standbys are excused from the first report on", standbys_are_excused_from_the_first_report_on },

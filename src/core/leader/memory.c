@@ -154,9 +154,11 @@ static void observe_trouble(struct leader_view *view, const struct cluster *clus
     if (!token_is(view->trouble_token, cluster->token))
         view->trouble_since_us = 0;
     view->trouble_token = cluster->token;
-    if (!report || report->pg_state == PG_PRIMARY || cluster->operation.kind != OPERATION_NONE)
+    /* A pause does not use up the time that primary_start_timeout grants. */
+    if (!report || report->pg_state == PG_PRIMARY || cluster->operation.kind != OPERATION_NONE ||
+        (cluster->pause == PAUSE_ON && cluster->policy.primary_start_timeout_ms > 0))
         view->down_since_us = 0;
-    else if (view->down_since_us == 0)
+    else if (view->down_since_us == 0 && report->pg_state != PG_UNKNOWN)
         view->down_since_us = now_us;
     if (!serves)
         view->serves_since_us = 0;
