@@ -185,20 +185,34 @@ ifneq ($(WERROR),)
 $(patsubst %.warnings,%,$(call below,$(BUILD)/obj $(BUILD)/test,*.warnings)): FORCE
 endif
 
-$(BUILD)/obj/%.o: src/%.c | need-deps $(COMMANDS)
-	@mkdir -p $(@D)
-	$(call says,CC)
-	$(Q)$(CC) $(CFLAGS_ALL) $(WERROR) -MMD -MP -c -o $@ $< $(keep_warnings)
+# Compilers and linters fill much fresh memory. Huge pages save them about a seventh of their time.
+$(BUILD)/obj/%.o: export GLIBC_TUNABLES = glibc.malloc.hugetlb=1
+$(BUILD)/test/%.o: export GLIBC_TUNABLES = glibc.malloc.hugetlb=1
+$(BUILD)/lint/%: export GLIBC_TUNABLES = glibc.malloc.hugetlb=1
 
-$(BUILD)/test/%.o: tests/%.c | need-deps $(COMMANDS)
+# PRECOMPILED=yes saves GCC a fifth of its time. It hides a missing #include, so an ordinary build does without it.
+PRECOMPILED_HEADER := $(if $(filter yes,$(PRECOMPILED)),$(BUILD)/obj/precompiled.h)
+READ_FIRST = $(PRECOMPILED_HEADER:%=-include %)
+$(BUILD)/obj/precompiled.h: tools/precompiled.h | need-deps
+	@mkdir -p $(@D)
+	$(Q)$(CC) $(CFLAGS_ALL) -MMD -MP -MF $@.d -MT $@ -x c-header -o $@.gch $<
+	@cp $< $@
+
+$(BUILD)/obj/%.o: src/%.c $(PRECOMPILED_HEADER) | need-deps $(COMMANDS)
 	@mkdir -p $(@D)
 	$(call says,CC)
-	$(Q)$(CC) $(CFLAGS_ALL) $(WERROR) -Itests -I$(<D) -MMD -MP -c -o $@ $< $(keep_warnings)
+	$(Q)$(CC) $(CFLAGS_ALL) $(READ_FIRST) $(WERROR) -MMD -MP -c -o $@ $< $(keep_warnings)
+
+$(BUILD)/test/%.o: tests/%.c $(PRECOMPILED_HEADER) | need-deps $(COMMANDS)
+	@mkdir -p $(@D)
+	$(call says,CC)
+	$(Q)$(CC) $(CFLAGS_ALL) $(READ_FIRST) $(WERROR) -Itests -I$(<D) -MMD -MP -c -o $@ $< $(keep_warnings)
 
 # This file defines read(). Link-time optimization would inline that into its callers before --wrap applies.
 WRAPS_OBJECT := $(BUILD)/obj/daemon/disk_wraps.o
 WITHOUT_LTO := -fno-lto
 $(WRAPS_OBJECT): CFLAGS_ALL += $(WITHOUT_LTO)
+$(WRAPS_OBJECT): READ_FIRST :=
 OBJDUMP ?= $(shell $(CC) -print-prog-name=objdump)
 
 # Each link is checked, and so is each package. Only builds with sanitizers are not: they are large, and never installed.
@@ -531,12 +545,12 @@ WALKING_SUITES := cluster_check cluster_override cluster_requirements cluster_se
 # Only `make test-matrix` runs all short live tests. `make test-strict` runs the first of these with the sanitizers.
 NOT_IN_TEST := daemon-stopped daemon-restarted standby-hung settings-overridden stopped-smartly partitioned-unfenced tail-taken untrusted-invited \
 	stale-read register-and-clone postmaster-killed
-# LONG_LIVE=no also omits the restore, the major upgrade, eight more live tests, the exhaustive suites and the check of
+# LONG_LIVE=no also omits the restore, the major upgrade, ten more live tests, the exhaustive suites and the check of
 # headers. The gate runs them.
 ifeq ($(LONG_LIVE),no)
 NOT_IN_TEST += restore-lived-in partitioned flipped-bit savepoints-power-cut rehearsal-plain-server logical-there-and-back \
 	host-killed harness-control torn-record
-STEP_LEFT_OUT := live-upgrade,unit-walks&,hdr-check&
+STEP_LEFT_OUT := live-upgrade,live-asan,unit-walks&,hdr-check&
 endif
 
 test: ## the unit tests, the simulator and the short live tests; sets up what they need
@@ -564,7 +578,8 @@ check: ## before a commit: lint, a build with clang, unit tests, stories, 200 se
 SANITIZED := $(BUILD)/sanitized
 # Without optimisation, gcc does not know how long the texts can be. With its checks as calls, it compiles a third faster.
 CHECKS_AS_CALLS := $(if $(findstring clang,$(CC)),,--param=asan-instrumentation-with-call-threshold=0)
-SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined OPT="-O0 -g1 -pipe -Wno-format-truncation $(CHECKS_AS_CALLS)"
+SANITIZED_OPTIONS := BUILD=$(SANITIZED) SANITIZE=address,undefined PRECOMPILED=$(if $(CHECKS_AS_CALLS),yes) \
+	OPT="-O0 -g1 -pipe -Wno-format-truncation $(CHECKS_AS_CALLS)"
 sanitized:
 	+@$(MAKE) $(PARALLEL) $(SANITIZED_OPTIONS) all helpers unit-bin
 
