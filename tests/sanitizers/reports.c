@@ -16,10 +16,13 @@ void __sanitizer_set_report_path(const char *path);
 
 static char ubsan_options[PATH_MAX * 3] = "print_stacktrace=1";
 
-/* A failed assertion is reported, too. Older compilers look for pointers into returned frames only on request. */
+/*
+ * A failed assertion is reported, too. Older compilers look for pointers into returned frames only on request.
+ * The default quarantine of freed memory, 256 MB, would slow each fork down.
+ */
 const char *__asan_default_options(void)
 {
-    return "handle_abort=1:detect_stack_use_after_return=1";
+    return "handle_abort=1:detect_stack_use_after_return=1:quarantine_size_mb=32";
 }
 
 /* With gcc, UBSan starts at its first finding, and then takes the path from its options again. */
