@@ -152,6 +152,20 @@ static void a_stall_before_the_failover_counts(void)
     }
 }
 
+static void a_start_that_is_given_up_counts(void)
+{
+    for (int starts = 0; starts < 2; starts++) {
+        struct report *primary = begin_serving(true);
+        primary->pg_state = PG_STARTING;
+        pass(15, false);
+        primary->pg_state = starts ? PG_PRIMARY : PG_STARTING;
+        pass(1, false);
+        agreed_do_fence(&bench.cluster);
+        CU_ASSERT(counts());
+        CU_ASSERT_EQUAL(outage.step_us[OUTAGE_DETECT] >= 16 * SECOND, !starts);
+    }
+}
+
 static void a_member_that_thaws_into_a_failover_counts_nothing(void)
 {
     for (int awake_s = 1; awake_s <= 4; awake_s += 3) {
@@ -165,6 +179,7 @@ static void a_member_that_thaws_into_a_failover_counts_nothing(void)
 }
 
 static const struct unit_test tests[] = {
+    { "a start that is given up counts", a_start_that_is_given_up_counts },
     { "a member that thaws into a failover counts nothing", a_member_that_thaws_into_a_failover_counts_nothing },
     { "a stall before the failover counts", a_stall_before_the_failover_counts },
     { "a wait for an operator is not counted as fencing", a_wait_for_an_operator_is_not_counted_as_fencing },

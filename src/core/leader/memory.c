@@ -150,13 +150,13 @@ static void observe_trouble(struct leader_view *view, const struct cluster *clus
 {
     const struct report *report = assess_current(cluster, member, peer);
     bool serves = report && report->trouble == TROUBLE_NONE && report->pg_state == PG_PRIMARY;
+    /* A pause does not use up the time that primary_start_timeout grants. */
+    bool paused = cluster->pause == PAUSE_ON && cluster->policy.primary_start_timeout_ms > 0;
 
     if (!token_is(view->trouble_token, cluster->token))
         view->trouble_since_us = 0;
     view->trouble_token = cluster->token;
-    /* A pause does not use up the time that primary_start_timeout grants. */
-    if (!report || report->pg_state == PG_PRIMARY || cluster->operation.kind != OPERATION_NONE ||
-        (cluster->pause == PAUSE_ON && cluster->policy.primary_start_timeout_ms > 0))
+    if (!report || report->pg_state == PG_PRIMARY || cluster->operation.kind != OPERATION_NONE || paused)
         view->down_since_us = 0;
     else if (view->down_since_us == 0 && report->pg_state != PG_UNKNOWN)
         view->down_since_us = now_us;
@@ -164,7 +164,7 @@ static void observe_trouble(struct leader_view *view, const struct cluster *clus
         view->serves_since_us = 0;
     else if (view->serves_since_us == 0)
         view->serves_since_us = now_us;
-    if (serves && now_us - view->serves_since_us >= assess_current_us(cluster))
+    if (paused || (serves && now_us - view->serves_since_us >= assess_current_us(cluster)))
         view->trouble_since_us = 0;
     else if (report && report->trouble != TROUBLE_NONE && view->trouble_since_us == 0)
         view->trouble_since_us = now_us;

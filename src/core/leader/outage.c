@@ -73,11 +73,20 @@ static void outage_note_signs(struct outage *outage, const struct cluster *clust
     }
 }
 
-/* A stalled primary keeps renewing its lease. It reports the stall once its clients have waited for a known time. */
+/*
+ * A primary keeps renewing its lease while it starts or stalls. It reports a stall once its clients have waited for a
+ * known time.
+ */
 static void outage_note_stall(struct outage *outage, const struct cluster *cluster, const struct report *primary,
                               int64_t now_us)
 {
-    if (!primary || primary->trouble != TROUBLE_NONE)
+    if (!primary)
+        return;
+    bool is_down =
+        primary->pg_state == PG_STOPPED || primary->pg_state == PG_ORPHANS || primary->pg_state == PG_STARTING;
+    if (is_down && outage->stalled_at_us == 0)
+        outage->stalled_at_us = outage->served_at_us;
+    if (is_down || primary->trouble != TROUBLE_NONE)
         return;
     if (!(primary->service.hindered & ~primary->service.spared & (HINDERED(STALL) | HINDERED(DISK))))
         outage->stalled_at_us = 0;

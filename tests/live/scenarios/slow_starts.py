@@ -2,16 +2,19 @@
 
 import os
 import signal
+import time
 
 from checks import hold
 from place import alive
 from programs import Programs
-from shell import wait_for
+from shell import now_us, wait_for
 from trial import scenario, variant
 
 BARE = "it has programs of its own"
 WAIT_S = 60
 END_S = 10
+START_S, STALL_S = 10, 6    # primary_start_timeout and stall_timeout
+PROMOTION_S = 4
 # Each waits until the FIFO is opened for writing: the server in its dynamic loader, the wrapper in a child process.
 IN_LOADER = 'echo $$ >{pid}; LD_PRELOAD={fifo} exec {real} "$@"'
 IN_WRAPPER = '(: <{fifo}; exec {real} "$@") & echo $! >{pid}; wait $!; exit'
@@ -92,6 +95,51 @@ def slow_start_is_awaited(stage, _note, program="postgres", timeout_s=2 * WAIT_S
     wait_for("the delay", lambda: os.path.exists(mark), WAIT_S)
     wait_for("a primary", lambda: False in (node.in_recovery(), standby.in_recovery()), WAIT_S, 0.2)
     hold("the time decides which node serves", cluster.wait_settled() is (node if delay_s < timeout_s else standby))
+
+
+def found_with_time_to_start(stage):
+    """Founds a cluster that gives a crashed primary START_S. Returns that node, its standby and its programs."""
+    cluster = stage.new_cluster(stall_timeout=f"{STALL_S}s")
+    node, standby = cluster.data_nodes
+    programs = Programs(cluster, "postgres")
+    node.settings.update(pg_bindir=programs.directory)
+    cluster.found()
+    cluster.config_set("primary_start_timeout", f"{START_S}s")
+    return node, standby, programs
+
+
+def before_each_start(programs, command):
+    programs.write(f'case "$*" in *" -C "*|*--version*) ;; *) {command} ;; esac\nexec {programs.real} "$@"')
+
+
+@scenario(durability=(), bare=BARE)
+def slow_start_outlasts_pause(stage, _note):
+    """a start that has taken longer than its limit during a pause gets primary_start_timeout after the pause"""
+    node, standby, programs = found_with_time_to_start(stage)
+    cluster, mark = node.cluster, node.host.path("held")
+    node.rmctl("pause")
+    before_each_start(programs, f"mkdir {mark}.once && touch {mark}; while [ -e {mark} ]; do sleep 0.1; done")
+    node.kill_postmaster(signal.SIGKILL)
+    wait_for("the start", lambda: os.path.exists(mark), WAIT_S)
+    time.sleep(START_S + STALL_S + 1)
+    standby.rmctl("unpause")
+    time.sleep(START_S / 5)
+    os.remove(mark)
+    hold("the primary keeps its role", cluster.wait_settled() is node)
+
+
+@scenario(durability=(), bare=BARE)
+def failing_starts_are_given_up(stage, note):
+    """a primary whose starts all fail is replaced after primary_start_timeout, and within stall_timeout more"""
+    node, standby, programs = found_with_time_to_start(stage)
+    before_each_start(programs, "exit 1")
+    killed_us = node.kill_postmaster(signal.SIGKILL)
+    wait_for("the failover", lambda: standby.in_recovery() is False, WAIT_S, 0.2)
+    took_s = (now_us() - killed_us) / 1e6
+    note(f"replaced after {took_s:.1f} s")
+    hold(f"the failover comes in time: {took_s:.1f} s", START_S < took_s < START_S + STALL_S + PROMOTION_S)
+    programs.hurry()
+    node.cluster.wait_settled()
 
 
 @scenario(durability=(), bare=BARE)

@@ -23,6 +23,8 @@ bool leader_hand_over(struct leader_turn *turn, const struct report *primary);
 
 /* trouble.c: checks that the primary is alive, reachable and healthy. True if this decides the turn. */
 bool leader_watch_primary(struct leader_turn *turn);
+/* The primary's server is down or starting, and the wait that primary_start_timeout allows has not ended. */
+bool leader_awaits_start(const struct leader_turn *turn, const struct report *report);
 /* Permits the start of a primary that has stopped during a pause. True if this decides the turn. */
 bool leader_restart_paused(struct leader_turn *turn);
 

@@ -6,6 +6,7 @@
  *   what the leader sees                                   a standby can be elected   none can
  *   no renewal of the lease by a healthy primary           PRIMARY_SILENT             PRIMARY_SILENT
  *     then: it still has a long lease                      PRIMARY_LEASED             PRIMARY_LEASED
+ *     it starts, and primary_start_timeout is above 0      PRIMARY_STARTS             PRIMARY_STARTS
  *     its PostgreSQL answers, or its WAL arrives           DAEMON_SILENT              DAEMON_SILENT_ALONE
  *     nothing answers, and it has the fence module         (failover)                 HOST_SILENT_ALONE
  *     the leader has just been away itself                 LEADER_AWAY                LEADER_AWAY
@@ -239,6 +240,8 @@ bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
         if (report && report->hello && report->lease_valid &&
             (recovers || (report->trouble == TROUBLE_NONE && !turn->plan->replaceable)))
             leader_because(turn, WHY_NO_STANDBY_READY, "no heartbeat from the primary");
+        else if (report && leader_awaits_start(turn, report))
+            leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
         else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no heartbeat from a healthy primary"))
             leader_because(turn, leader_explain_signs(turn), NULL);
         return true;

@@ -144,13 +144,22 @@ static bool primary_in_trouble(struct leader_turn *turn, const struct report *re
     return true;
 }
 
+static bool restart_is_granted(const struct leader_turn *turn, const struct report *report)
+{
+    return (report->pg_state == PG_STOPPED || report->pg_state == PG_STARTING) &&
+           turn->cluster->policy.primary_start_timeout_ms > 0;
+}
+
+bool leader_awaits_start(const struct leader_turn *turn, const struct report *report)
+{
+    return restart_is_granted(turn, report) && !report->host_stops && turn->now_us < restart_find_wait(turn).until_us;
+}
+
 /* Each step of each start counts as healthy for primary_start_timeout, so all of them together need a limit. */
 static bool restart_given_up(struct leader_turn *turn, const struct report *report)
 {
-    bool is_down = report->pg_state == PG_STOPPED || report->pg_state == PG_STARTING;
-
-    if (!is_down || turn->cluster->policy.primary_start_timeout_ms == 0 ||
-        turn->now_us < restart_find_wait(turn).until_us || !leader_can_replace(turn))
+    if (!restart_is_granted(turn, report) || turn->now_us < restart_find_wait(turn).until_us ||
+        !leader_can_replace(turn))
         return false;
     leader_fence(turn, WHY_SUSPECT_REPORT, "its PostgreSQL has not started within primary_start_timeout");
     return true;
