@@ -13,8 +13,11 @@
 int64_t leader_sign_age_us(const struct leader_turn *turn);
 /* The reason of a plan that proposes nothing about the primary. */
 enum why leader_explain_signs(const struct leader_turn *turn);
-/* Proposes FENCE, or a transfer, if signs or reports lack. report: the primary's. True when this decides the turn. */
-bool leader_watch_signs(struct leader_turn *turn, const struct report *report);
+/*
+ * Proposes FENCE, or a transfer, if signs or reports lack. report: the primary's. starts: its server still has time to
+ * start, and needs no sign. True when this decides the turn.
+ */
+bool leader_watch_signs(struct leader_turn *turn, const struct report *report, bool starts);
 
 /* handover.c: this standby may be elected, and lacks the fault for which the primary asks to be replaced. */
 bool leader_finds_better(const struct report *primary, const struct assessed *row);
@@ -23,8 +26,6 @@ bool leader_hand_over(struct leader_turn *turn, const struct report *primary);
 
 /* trouble.c: checks that the primary is alive, reachable and healthy. True if this decides the turn. */
 bool leader_watch_primary(struct leader_turn *turn);
-/* The primary's server is down or starting, and the wait that primary_start_timeout allows has not ended. */
-bool leader_awaits_start(const struct leader_turn *turn, const struct report *report);
 /* Permits the start of a primary that has stopped during a pause. True if this decides the turn. */
 bool leader_restart_paused(struct leader_turn *turn);
 

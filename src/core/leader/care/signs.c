@@ -226,7 +226,7 @@ static bool watch_reach(struct leader_turn *turn, const struct report *report)
     return true;
 }
 
-bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
+bool leader_watch_signs(struct leader_turn *turn, const struct report *report, bool starts)
 {
     const struct leader_view *view = turn->view;
     int64_t sign_us = leader_sign_age_us(turn);
@@ -240,7 +240,7 @@ bool leader_watch_signs(struct leader_turn *turn, const struct report *report)
         if (report && report->hello && report->lease_valid &&
             (recovers || (report->trouble == TROUBLE_NONE && !turn->plan->replaceable)))
             leader_because(turn, WHY_NO_STANDBY_READY, "no heartbeat from the primary");
-        else if (report && leader_awaits_start(turn, report))
+        else if (starts)
             leader_because(turn, WHY_RESTART_IN_PLACE, NULL);
         else if (!fence_silent(turn, sign_us > silent_us ? sign_us : silent_us, "no heartbeat from a healthy primary"))
             leader_because(turn, leader_explain_signs(turn), NULL);

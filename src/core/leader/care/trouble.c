@@ -150,7 +150,7 @@ static bool restart_is_granted(const struct leader_turn *turn, const struct repo
            turn->cluster->policy.primary_start_timeout_ms > 0;
 }
 
-bool leader_awaits_start(const struct leader_turn *turn, const struct report *report)
+static bool restart_is_awaited(const struct leader_turn *turn, const struct report *report)
 {
     return restart_is_granted(turn, report) && !report->host_stops && turn->now_us < restart_find_wait(turn).until_us;
 }
@@ -174,7 +174,7 @@ bool leader_watch_primary(struct leader_turn *turn)
         report && (!leader_was_away(turn) || report->trouble == TROUBLE_STOPPED || report->trouble == TROUBLE_DOWN);
     bool decided = (counts && (primary_in_trouble(turn, report) || leader_hand_over(turn, report) ||
                                restart_given_up(turn, report))) ||
-                   leader_watch_signs(turn, report);
+                   leader_watch_signs(turn, report, report && restart_is_awaited(turn, report));
 
     if (report && report->pg_state != PG_PRIMARY && report->pg_state != PG_UNKNOWN &&
         !leader_wait(turn, restart_find_wait(turn)))
