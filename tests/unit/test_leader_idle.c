@@ -141,6 +141,22 @@ static void only_a_server_that_is_down_uses_its_time(void)
     CU_ASSERT_EQUAL(bench.view.down_since_us, NOW + 100 * SECOND);
 }
 
+/* With the default of 0 there is no time to grant, so the trouble counts from its beginning. */
+static void a_crash_in_a_pause_counts_from_its_end(void)
+{
+    for (uint32_t timeout_ms = 0; timeout_ms <= 5000; timeout_ms += 5000) {
+        begin_healthy();
+        bench.cluster.policy.primary_start_timeout_ms = timeout_ms;
+        bench.cluster.pause = PAUSE_ON;
+        report_of(A)->pg_state = PG_STOPPED;
+        report_of(A)->trouble = TROUBLE_STOPPED;
+        leader_observe_turn(&bench.view, &bench.cluster, NOW);
+        bench.cluster.pause = PAUSE_ENDING;
+        leader_observe_turn(&bench.view, &bench.cluster, NOW + 100 * SECOND);
+        CU_ASSERT_EQUAL(bench.view.trouble_since_us, timeout_ms > 0 ? NOW + 100 * SECOND : NOW);
+    }
+}
+
 /* The server was started as a standby. An election follows, but in a pause the node judges that itself. */
 static void a_former_standby_is_not_restarted(void)
 {
@@ -431,6 +447,7 @@ static void only_the_wait_for_a_distant_answer_keeps_the_leader(void)
 
 static const struct unit_test tests[] = {
     { "only a server that is down uses its time", only_a_server_that_is_down_uses_its_time },
+    { "a crash in a pause counts from its end", a_crash_in_a_pause_counts_from_its_end },
     { "a slow start has a deadline", a_slow_start_has_a_deadline },
     { "orphans do not prevent a start in place", orphans_do_not_prevent_a_start_in_place },
     { "standbys are excused from the first report on", standbys_are_excused_from_the_first_report_on },
