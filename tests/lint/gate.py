@@ -148,7 +148,7 @@ def faults():
     yield from uncovered(scenarios_of(tests) | short_scenarios())
     yield from unmet_demands(scenarios_of(tests) | short_scenarios())
     clusters = int(re.search(r"^test-gate: CLUSTERS = (\d+)", (TOP / "tools/release.mk").read_text("utf-8"), re.M)[1])
-    seconds = sum(planned / (clusters if test.beside else 1) for test, (_, planned) in zip(tests, listed))
+    seconds = sum(planned / (clusters if test.beside else 1) for test, (_, planned) in zip(tests, listed) if not test.idle)
     minutes = SHARED_MINUTES + seconds / 60
     print(f"gate: {len(tests)} rows, planned for {minutes:.0f} minutes with their downloads and builds")
     if minutes > LIMIT_MINUTES:

@@ -53,10 +53,9 @@ def checks():
     yield Test("checks/test", "make test-both SEED=1 HELM=no", ("make deps-all",))
     yield Test("checks/chart", "tools/helm.sh && make chart", ("make deps",), lacks="" if shutil.which("helm") else NO_CONDA)
     yield Test("checks/documents", "make references texts agreements", ("make deps",), reads=EVERYTHING)
-    # Each of these keeps only one core busy, so they run side by side.
     built = ("make deps", "tools/cbmc.sh", f"{MAKE} sim-bin sanitized")
     for name, target in (("prove", "prove"), ("walks-asan", "walks-asan"), ("plants", "sim-self-test")):
-        yield Test(f"checks/{name}", f"make {target}", built, beside=True)
+        yield Test(f"checks/{name}", f"make {target}", built, idle=True)
     for profile, count in (("all", 1000), ("source", 200)):
         yield Test(f"checks/seeds-{profile}", f"{BUILD}/bin/raftmgr-sim --many {count} --from 1001 --profile {profile}",
                    ("make deps", f"{MAKE} sim-bin"))

@@ -27,13 +27,16 @@ POLL_S = 0.05
 CLEAN_UP_S = 120    # for a test that is told to end
 STOPPED = 130
 BATCH = 6           # tests of a group in one command
+# Linux shares the processor among sessions first, so both the session and the process have to give way.
+GIVE_WAY = "{ echo 19 >/proc/self/autogroup; chrt --idle --pid 0 $$; } 2>/dev/null; "
 
 # prepare: commands that run once for all tests that name them. beside: it may run beside others of its kind.
 # lacks: why it cannot run here. group: the commands of one group differ in their last word, and one command can take
 # several of these words. It then prints a line "WORD VERDICT SECONDS s" for each, as tests/live/run does.
 # reads: the pathspecs of the files whose change invalidates its result.
-Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s group reads",
-                              defaults=((), False, "", 4 * 3600, "", CODE))
+# idle: it only computes, and does so in the processor time that the later tests leave. None of them waits for it.
+Test = collections.namedtuple("Test", "name command prepare beside lacks limit_s group reads idle",
+                              defaults=((), False, "", 4 * 3600, "", CODE, False))
 
 
 def judge(status, output):
@@ -75,7 +78,7 @@ class Job:
 
     def __init__(self, tests, logs):
         test = tests[0]
-        command = " ".join([test.command, *map(word_of, tests[1:])])
+        command = GIVE_WAY * test.idle + " ".join([test.command, *map(word_of, tests[1:])])
         self.tests = tests
         self.log = os.path.join(logs, re.sub(r"[^\w.]+", "-", test.name) + ".log")
         self.begun = time.monotonic()
@@ -142,15 +145,15 @@ class Run:
         self.ledger.add(result)
         print(line_of(result), flush=True)
 
-    def wait(self, most, take=None):
-        """Until at most so many jobs run."""
-        while len(self.jobs) > most and not self.stopped:
+    def wait(self, most, take=None, also_idle=False):
+        """Until at most so many jobs run. take gets the results of those that are not idle."""
+        while sum(also_idle or not job.tests[0].idle for job in self.jobs) > most and not self.stopped:
             time.sleep(POLL_S)
             for job in list(self.jobs):
                 if results := job.results():
                     self.jobs.remove(job)
                     for result in results:
-                        (take or self.record)(result)
+                        (take if take and not job.tests[0].idle else self.record)(result)
         if self.stopped:
             raise KeyboardInterrupt
 
@@ -190,7 +193,7 @@ class Run:
             with contextlib.suppress(KeyboardInterrupt):
                 for batch in itertools.takewhile(lambda _: self.goes_on(), batches(tests)):
                     self.start(batch, width)
-                self.wait(0)
+                self.wait(0, also_idle=True)
         finally:
             for job in self.jobs:
                 lines = list(judge_lines(job.tests, 0, job.output())) if job.tests[1:] else []
