@@ -116,6 +116,7 @@ def packages():
     for script in ("run", "quick-start", "sites", "clusters", "drill-timer", "replace-host", "routes", "administration",
                    "standby", "deadlocks", "recipes", "root-packaging", "root-rmctl", "by-hand"):
         yield Test(f"hosts/{script}", f"make test-hosts T={script}", HOSTS_BUILT, lacks=NO_HOSTS)
+    yield Test("hosts/installed", "tests/packages/installed", (*HOSTS_BUILT, "make deps", f"{MAKE} all helpers"), lacks=NO_HOSTS)
     for case in ("move", "old", "varied", "refusals", "kills", "reboots", "undos", "undo-reboots", "resumed",
                  "surprises", "losses"):
         yield Test(f"hosts/patroni/{case}", f"make test-hosts-patroni T={case}", HOSTS_BUILT, lacks=NO_HOSTS)
