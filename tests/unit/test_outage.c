@@ -166,6 +166,29 @@ static void a_start_that_is_given_up_counts(void)
     }
 }
 
+/* Without its reports, only the signs that the others get can show that the primary serves again. */
+static void an_earlier_restart_is_not_counted(void)
+{
+    for (int cut_off = 0; cut_off < 2; cut_off++)
+        for (int serves = 0; serves < 2; serves++) {
+            struct report *primary = begin_serving(true);
+            primary->pg_state = PG_STARTING;
+            pass(15, false);
+            primary->pg_state = PG_UNKNOWN;
+            if (cut_off)
+                bench.view.peers[index_of(&bench, A)].report = NULL;
+            for (int second = 0; second < 10; second++, now_us += SECOND) {
+                for (uint32_t i = 0; i < bench.cluster.member_count; i++)
+                    bench.reports[i].primary_seen_us = serves ? 0 : (second + 1) * SECOND;
+                CU_ASSERT(!outage_observe(&outage, &bench.cluster, bench.view.peers, now_us));
+            }
+            agreed_do_fence(&bench.cluster);
+            CU_ASSERT(counts());
+            CU_ASSERT(serves ? outage.step_us[OUTAGE_DETECT] < 5 * SECOND
+                             : outage.step_us[OUTAGE_DETECT] >= 25 * SECOND);
+        }
+}
+
 static void a_member_that_thaws_into_a_failover_counts_nothing(void)
 {
     for (int awake_s = 1; awake_s <= 4; awake_s += 3) {
@@ -179,6 +202,7 @@ static void a_member_that_thaws_into_a_failover_counts_nothing(void)
 }
 
 static const struct unit_test tests[] = {
+    { "an earlier restart is not counted", an_earlier_restart_is_not_counted },
     { "a start that is given up counts", a_start_that_is_given_up_counts },
     { "a member that thaws into a failover counts nothing", a_member_that_thaws_into_a_failover_counts_nothing },
     { "a stall before the failover counts", a_stall_before_the_failover_counts },

@@ -80,8 +80,13 @@ static void outage_note_signs(struct outage *outage, const struct cluster *clust
 static void outage_note_stall(struct outage *outage, const struct cluster *cluster, const struct report *primary,
                               int64_t now_us)
 {
-    if (!primary)
+    if (!primary || (primary->pg_state == PG_UNKNOWN && !primary->service.hindered)) {
+        /* Its state is not known, but signs that go on for longer than a report is valid show that it serves. */
+        if (outage->served_at_us - outage->known_at_us > assess_current_us(cluster))
+            outage->stalled_at_us = 0;
         return;
+    }
+    outage->known_at_us = now_us;
     bool is_down =
         primary->pg_state == PG_STOPPED || primary->pg_state == PG_ORPHANS || primary->pg_state == PG_STARTING;
     if (is_down && outage->stalled_at_us == 0)

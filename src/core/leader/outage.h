@@ -30,6 +30,7 @@ struct outage {
     int64_t observed_at_us; /* this member's last turn, */
     int64_t returned_at_us; /* and when it last came back from a standstill; 0: it never did */
     int64_t stalled_at_us;  /* the primary stalls or is down, and has served until about then; 0: it serves */
+    int64_t known_at_us;    /* the last turn with a report of the primary's state */
     int64_t counted_to_us;  /* the steps cover the time up to here; 0: no outage is in progress */
     enum outage_step step;  /* the one in progress */
     int64_t step_us[OUTAGE_STEPS];
