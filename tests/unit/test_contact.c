@@ -258,7 +258,9 @@ static void the_estimate_has_the_round_trips(void)
     CU_ASSERT_EQUAL(overview.host_failover_ms, host_ms + 600);
     world.manager.cluster.policy.primary_start_timeout_ms = 5000;
     pass(1, 0);
-    CU_ASSERT(overview.crash_failover_ms == crash_ms + 5120 && overview.host_failover_ms == host_ms + 600);
+    CU_ASSERT_EQUAL(overview.crash_failover_ms,
+                    crash_ms + 5120 + policy_stall_us(&world.manager.cluster.policy) / 1000);
+    CU_ASSERT_EQUAL(overview.host_failover_ms, host_ms + 600);
 }
 
 static void an_unregistered_member_has_a_command(void)
