@@ -506,9 +506,7 @@ struct outlook_time outlook_time(const struct cluster *cluster, const struct ass
     bool waits_for_lease = cluster->policy.fence_wait == FENCE_WAIT_LEASE || cluster_is_async(cluster);
     if (waits_for_lease && outlook_lease_ms(primary) > wait_ms)
         wait_ms = outlook_lease_ms(primary);
-    int64_t start_ms = cluster->policy.primary_start_timeout_ms;
-    if (start_ms > 0)
-        start_ms += policy_stall_us(&cluster->policy) / 1000;
+    int64_t start_ms = cluster->policy.primary_start_timeout_ms > 0 ? policy_start_us(&cluster->policy) / 1000 : 0;
     time.crash_ms = start_ms + PROMOTION_MS + replay_ms +
                     CRASH_ROUND_TRIPS * outlook_round_trip_ms(&outlook, primary->report, winner, 0);
     /* The replay goes on during that wait. */

@@ -54,4 +54,10 @@ static inline int64_t policy_stall_us(const struct policy *policy)
     return (int64_t)(ms > policy->failure_timeout_ms ? ms : policy->failure_timeout_ms) * 1000;
 }
 
+/* The limit of all starts of a primary's server together. */
+static inline int64_t policy_start_us(const struct policy *policy)
+{
+    return (int64_t)policy->primary_start_timeout_ms * 1000 + policy_stall_us(policy);
+}
+
 #endif

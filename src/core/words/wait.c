@@ -44,7 +44,7 @@ int64_t wait_limit_us(enum wait_kind kind, const struct policy *policy)
     const int64_t bases_us[WAIT_BY_OPERATOR] = {
         [WAIT_BY_FAILURE] = policy->failure_timeout_ms * MS,
         [WAIT_BY_STALL] = policy_stall_us(policy),
-        [WAIT_BY_START] = policy->primary_start_timeout_ms * MS + policy_stall_us(policy),
+        [WAIT_BY_START] = policy_start_us(policy),
         [WAIT_BY_PROMOTION] = policy->failure_timeout_ms * MS * PROMOTION_TIMEOUTS,
         [WAIT_BY_LEASE] = policy->lease_ttl_ms * MS,
     };
